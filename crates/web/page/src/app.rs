@@ -67,8 +67,14 @@ pub(crate) fn App(props: &Props) -> Html {
     let (layout, screen) = layouts::draw(&actions, &page, &motion);
     let content = html! {
         <>
-            <div class="screen" data-layout={layout} data-framed={page.is_embedded.to_string()}
-                inert={page.has_dialog()}>{ screen }</div>
+            <div
+                class="screen"
+                data-layout={layout}
+                data-framed={page.is_embedded.to_string()}
+                inert={page.has_dialog()}
+            >
+                { screen }
+            </div>
             <ReadingCard reading={page.reading.clone()} />
             { cards::over(&actions, &page) }
             <p class="only-heard" role="status" aria-live="polite">{ &page.said }</p>
@@ -81,13 +87,15 @@ pub(crate) fn App(props: &Props) -> Html {
 pub(crate) fn with_contexts(actions: &Actions, page: &Page, content: Html) -> Html {
     html! {
         <ContextProvider<Language> context={Language(language::current())}>
-        <ContextProvider<Actions> context={actions.clone()}>
-        <ContextProvider<&'static EngineText> context={EngineText::of(page.engine)}>
-        <ContextProvider<Sources> context={Sources { table: page.sources.clone(), version: page.version.clone() }}>
-            { content }
-        </ContextProvider<Sources>>
-        </ContextProvider<&'static EngineText>>
-        </ContextProvider<Actions>>
+            <ContextProvider<Actions> context={actions.clone()}>
+                <ContextProvider<&'static EngineText> context={EngineText::of(page.engine)}>
+                    <ContextProvider<Sources>
+                        context={Sources { table: page.sources.clone(), version: page.version.clone() }}
+                    >
+                        { content }
+                    </ContextProvider<Sources>>
+                </ContextProvider<&'static EngineText>>
+            </ContextProvider<Actions>>
         </ContextProvider<Language>>
     }
 }

@@ -47,10 +47,20 @@ pub(crate) fn Console(props: &Props) -> Html {
         <div class="console">
             <div class="panel-head">
                 <h2>{ words::CONSOLE.html() }</h2>
-                if !props.is_story { { outcomes(&props.clients) } }
+                if !props.is_story {
+                    { outcomes(&props.clients) }
+                }
             </div>
-            <div class="transcript" ref={list} role="log" tabindex="0" aria-label={words::CONSOLE.spoken()}>
-                if lines == 0 && !props.is_story { <p class="quiet">{ with_code(engine.console_hello.spoken()) }</p> }
+            <div
+                class="transcript"
+                ref={list}
+                role="log"
+                tabindex="0"
+                aria-label={words::CONSOLE.spoken()}
+            >
+                if lines == 0 && !props.is_story {
+                    <p class="quiet">{ with_code(engine.console_hello.spoken()) }</p>
+                }
                 { for shown.map(|exchange| html! {
                     <Said key={exchange.id} exchange={exchange.clone()} is_paused={!props.playing} />
                 }) }
@@ -63,7 +73,9 @@ pub(crate) fn Console(props: &Props) -> Html {
 /// Draws the start of the last output, shown in the footer while the console is closed.
 pub(crate) fn last_answer(transcript: &Transcript, is_playing: bool) -> Html {
     let last = transcript.exchanges.back().filter(|_| transcript.has_asked);
-    html! { <output class="last exchange">{ last.map(|exchange| reply(exchange, !is_playing)) }</output> }
+    html! {
+        <output class="last exchange">{ last.map(|exchange| reply(exchange, !is_playing)) }</output>
+    }
 }
 
 /// Summarizes the outcomes of all client operations.
@@ -112,8 +124,11 @@ fn Said(props: &SaidProps) -> Html {
     html! {
         <div class="exchange">
             <div class="asked">
-                <span class="prompt">{ words::prompt(*at) }{ ">" }</span><span>{ line }</span>
-                if let Some(told) = told { <span class="took">{ told }</span> }
+                <span class="prompt">{ words::prompt(*at) }{ ">" }</span>
+                <span>{ line }</span>
+                if let Some(told) = told {
+                    <span class="took">{ told }</span>
+                }
             </div>
             { reply(&props.exchange, props.is_paused) }
         </div>
@@ -131,8 +146,14 @@ fn reply(exchange: &Exchange, is_paused: bool) -> Html {
     let said = if said == exchange.line.trim() { words::DONE.spoken() } else { said };
     html! {
         <>
-            if !answer.output.is_empty() { <pre class={classes!("said", super::terminal::has_table(said).then_some("table"))}>{ said }</pre> }
-            if let Some(error) = &answer.error { <pre class="said error">{ with_code(&error.spoken()) }</pre> }
+            if !answer.output.is_empty() {
+                <pre class={classes!("said", super::terminal::has_table(said).then_some("table"))}>
+                    { said }
+                </pre>
+            }
+            if let Some(error) = &answer.error {
+                <pre class="said error">{ with_code(&error.spoken()) }</pre>
+            }
         </>
     }
 }
@@ -173,11 +194,24 @@ pub(crate) fn Prompt(props: &PromptProps) -> Html {
     };
     html! {
         <div class="ask">
-            if !is_terminal { { spoken_to(&actions, *at, &props.servers) } }
-            <input id={PROMPT} aria-label={words::PROMPT_INPUT.spoken()} placeholder={props.last_line.clone().unwrap_or_else(|| hint.to_string())}
-                aria-disabled={props.is_starting.then_some("true")} value={draft.clone()} oninput={typed}
-                onkeydown={pressed(&actions, props)} onpaste={pasted(&actions, *at)}
-                autocomplete="off" autocapitalize="off" autocorrect="off" spellcheck="false" enterkeyhint="send" />
+            if !is_terminal {
+                { spoken_to(&actions, *at, &props.servers) }
+            }
+            <input
+                id={PROMPT}
+                aria-label={words::PROMPT_INPUT.spoken()}
+                placeholder={props.last_line.clone().unwrap_or_else(|| hint.to_string())}
+                aria-disabled={props.is_starting.then_some("true")}
+                value={draft.clone()}
+                oninput={typed}
+                onkeydown={pressed(&actions, props)}
+                onpaste={pasted(&actions, *at)}
+                autocomplete="off"
+                autocapitalize="off"
+                autocorrect="off"
+                spellcheck="false"
+                enterkeyhint="send"
+            />
             { offers(&actions, props) }
         </div>
     }
@@ -322,7 +356,12 @@ fn spoken_to(actions: &Actions, at: Option<Node>, servers: &Rc<Vec<Node>>) -> Ht
         option(&label, &label, node == at)
     };
     html! {
-        <select class="at" aria-label={words::PROMPT_TITLE.spoken()} title={words::PROMPT_TITLE.spoken()} onchange={change}>
+        <select
+            class="at"
+            aria-label={words::PROMPT_TITLE.spoken()}
+            title={words::PROMPT_TITLE.spoken()}
+            onchange={change}
+        >
             { one(None) }
             { for servers.iter().map(|node| one(Some(*node))) }
         </select>

@@ -20,14 +20,25 @@ pub(crate) fn drawer(actions: &Actions, page: &Page) -> Html {
     let (Some(drawer), Some(scene)) = (page.drawer, &page.scene) else { return Html::default() };
     let inside = match drawer {
         Drawer::Console => {
-            html! { <Console transcript={page.console.clone()} clients={scene.clients.clone()} playing={scene.playback.playing} /> }
+            html! {
+                <Console
+                    transcript={page.console.clone()}
+                    clients={scene.clients.clone()}
+                    playing={scene.playback.playing}
+                />
+            }
         }
         Drawer::Events => {
             html! { <EventLog log={scene.log.clone()} timeline={page.timeline.clone()} /> }
         }
         Drawer::Invariants => invariants::drawer(actions, page, scene),
     };
-    html! { <section id="drawer" class="drawer" aria-label={words::drawer(drawer).spoken()}>{ inside }{ super::grip::grip() }</section> }
+    html! {
+        <section id="drawer" class="drawer" aria-label={words::drawer(drawer).spoken()}>
+            { inside }
+            { super::grip::grip() }
+        </section>
+    }
 }
 
 /// Draws the prompt and the buttons of the drawers.
@@ -43,15 +54,32 @@ pub(crate) fn foot(actions: &Actions, page: &Page) -> Html {
             _ => within("b", "broken", format!("✗ {broken}")),
         });
         html! {
-            <button data-drawer={drawer.id()} aria-expanded={next.is_none().to_string()} onclick={actions.changing(move || PageEvent::Drawer(next))}>{ words::drawer(drawer) }{ state }</button>
+            <button
+                data-drawer={drawer.id()}
+                aria-expanded={next.is_none().to_string()}
+                onclick={actions.changing(move || PageEvent::Drawer(next))}
+            >
+                { words::drawer(drawer) }
+                { state }
+            </button>
         }
     };
     html! {
         <footer class="foot">
-            <Prompt transcript={page.console.clone()} verbs={Rc::new([&page.verbs[..], &page.programs].concat())} servers={page.servers.clone()} keys={page.keys.clone()}
-                is_starting={page.is_starting()} last_line={page.scene.as_ref().map(|scene| scene.action.line.clone()).filter(|line| !line.is_empty())} />
-            if page.drawer != Some(Drawer::Console) && page.console.draft.is_empty() { { last_answer(&page.console, is_playing) } }
-            <nav>{ for Drawer::ALL.map(tab) }</nav>
+            <Prompt
+                transcript={page.console.clone()}
+                verbs={Rc::new([&page.verbs[..], &page.programs].concat())}
+                servers={page.servers.clone()}
+                keys={page.keys.clone()}
+                is_starting={page.is_starting()}
+                last_line={page.scene.as_ref().map(|scene| scene.action.line.clone()).filter(|line| !line.is_empty())}
+            />
+            if page.drawer != Some(Drawer::Console) && page.console.draft.is_empty() {
+                { last_answer(&page.console, is_playing) }
+            }
+            <nav>
+                { for Drawer::ALL.map(tab) }
+            </nav>
         </footer>
     }
 }

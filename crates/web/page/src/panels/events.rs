@@ -56,11 +56,23 @@ pub(crate) fn EventLog(props: &Props) -> Html {
     };
     html! {
         <div class="log">
-            <div class="panel-head">{ heading }
-                <input type="search" placeholder={words::FIND.spoken()} aria-label={words::FIND_TITLE.spoken()} title={words::FIND_TITLE.spoken()} onkeydown={find} />
+            <div class="panel-head">
+                { heading }
+                <input
+                    type="search"
+                    placeholder={words::FIND.spoken()}
+                    aria-label={words::FIND_TITLE.spoken()}
+                    title={words::FIND_TITLE.spoken()}
+                    onkeydown={find}
+                />
             </div>
-            if props.log.is_empty() { <p class="empty">{ words::LOG_EMPTY.html() }</p> }
-            <ol tabindex="0" aria-label={words::LOG.spoken()}>
+            if props.log.is_empty() {
+                <p class="empty">{ words::LOG_EMPTY.html() }</p>
+            }
+            <ol
+                tabindex="0"
+                aria-label={words::LOG.spoken()}
+            >
                 { for props.log.iter().rev().map(|one| line(&actions, one)) }
                 { for earlier(&props.timeline.marks, &props.log).map(|one| line(&actions, &one)) }
             </ol>
@@ -73,9 +85,19 @@ fn tabs(shows_requests: &UseStateHandle<bool>) -> Html {
     let tab = |(is_requests, word): (bool, phrase::Text)| {
         let chosen = shows_requests.setter();
         let choose = Callback::from(move |_| chosen.set(is_requests));
-        html! { <button class="plain" aria-pressed={(**shows_requests == is_requests).to_string()} onclick={choose}>{ word.html() }</button> }
+        html! {
+            <button
+                class="plain"
+                aria-pressed={(**shows_requests == is_requests).to_string()}
+                onclick={choose}
+            >
+                { word.html() }
+            </button>
+        }
     };
-    html! { <div class="sides">{ for [(false, words::LOG), (true, words::REQUESTS)].map(tab) }</div> }
+    html! {
+        <div class="sides">{ for [(false, words::LOG), (true, words::REQUESTS)].map(tab) }</div>
+    }
 }
 
 /// Marks older than the events, newest first.
@@ -117,10 +139,16 @@ pub(super) fn line(actions: &Actions, line: &LogLine) -> Html {
     };
     html! {
         <li data-kind={kind}>
-            <button class="moment" onclick={go} title={words::go_to(line.event)}><time>{ time(line.at_ns) }</time></button><span class="mark" aria-hidden="true">{ mark }</span>
+            <button class="moment" onclick={go} title={words::go_to(line.event)}>
+                <time>{ time(line.at_ns) }</time>
+            </button>
+            <span class="mark" aria-hidden="true">{ mark }</span>
             <span>
                 if let Some(node) = line.node {
-                    <b>{ node.to_string() }</b>{ " " }{ linked(actions, node, &line.text) }{ source(&line.source, DetailLevel::Name) }
+                    <b>{ node.to_string() }</b>
+                    { " " }
+                    { linked(actions, node, &line.text) }
+                    { source(&line.source, DetailLevel::Name) }
                 } else {
                     { &line.text }
                 }

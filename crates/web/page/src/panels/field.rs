@@ -32,8 +32,17 @@ pub(super) fn Field(Props { label, text, placeholder, prose_max, on_input }: &Pr
         .reform(|event: InputEvent| event.target_unchecked_into::<HtmlInputElement>().value());
     let off = prose_max.is_none().then_some("off");
     html! {
-        <input ref={field} class={off.map(|_| "mono")} aria-label={label.spoken()} placeholder={placeholder.clone()}
-            maxlength={prose_max.map(|most| most.to_string())} autocomplete="off" autocapitalize={off}
-            autocorrect={off} spellcheck={off.map(|_| "false")} {oninput} />
+        <input
+            ref={field}
+            class={off.map(|_| "mono")}
+            aria-label={label.spoken()}
+            placeholder={placeholder.clone()}
+            maxlength={prose_max.map(|most| most.to_string())}
+            autocomplete="off"
+            autocapitalize={off}
+            autocorrect={off}
+            spellcheck={off.map(|_| "false")}
+            {oninput}
+        />
     }
 }

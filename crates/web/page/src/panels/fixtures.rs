@@ -21,30 +21,55 @@ pub const CLIENT: Fixture = Fixture(|page| html! { <Client ..client::Props::of(p
 
 /// The actions on the selected server.
 pub const SERVER_ACTIONS: Fixture = Fixture(|page| {
-    html! { if let Some(props) = servers::Props::of(page) { <ServerActions ..props /> } }
+    html! {
+        if let Some(props) = servers::Props::of(page) {
+            <ServerActions ..props />
+        }
+    }
 });
 
 /// The list of steps.
 pub const STEPS: Fixture = Fixture(|page| {
-    html! { if let Some(props) = steps::Props::of(page) { <StepList ..props /> } }
+    html! {
+        if let Some(props) = steps::Props::of(page) {
+            <StepList ..props />
+        }
+    }
 });
 
 /// The stages of the open step.
 pub const STAGES: Fixture = Fixture(|page| {
-    html! { if let Some(props) = stages::Props::of(page) { <Stages ..props /> } }
+    html! {
+        if let Some(props) = stages::Props::of(page) {
+            <Stages ..props />
+        }
+    }
 });
 
 /// The sentence of the view *Over time*.
 pub const SIZES_SENTENCE: Fixture = Fixture(|page| {
-    html! { if let Some(props) = say::Props::of(page) { <Say ..props /> } }
+    html! {
+        if let Some(props) = say::Props::of(page) {
+            <Say ..props />
+        }
+    }
 });
 
 /// The words of a link's author.
 pub const RUN_TITLE: Fixture = Fixture(|page| {
-    html! { if let Some(props) = run_title::Props::of(page) { <RunTitle ..props /> } }
+    html! {
+        if let Some(props) = run_title::Props::of(page) {
+            <RunTitle ..props />
+        }
+    }
 });
 
 /// The server panel, and the list that leads into each server.
 pub const SERVERS: Fixture = Fixture(|page| {
-    html! { <><ServerList ..server_list::Props::of(page) /><Server ..server::Props::of(page) /></> }
+    html! {
+        <>
+            <ServerList ..server_list::Props::of(page) />
+            <Server ..server::Props::of(page) />
+        </>
+    }
 });

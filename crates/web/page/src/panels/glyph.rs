@@ -61,7 +61,11 @@ fn circle(r: f64) -> String {
 /// Draws a role's glyph inline with text.
 pub(crate) fn role_inline(part: Part) -> Html {
     html! {
-        <svg class={classes!("glyph-inline", part.class())} viewBox="-8 -8 16 16" aria-hidden="true">
+        <svg
+            class={classes!("glyph-inline", part.class())}
+            viewBox="-8 -8 16 16"
+            aria-hidden="true"
+        >
             <path d={role_path(part, 6.0)} />
         </svg>
     }
@@ -70,7 +74,12 @@ pub(crate) fn role_inline(part: Part) -> Html {
 impl Icon {
     pub(crate) fn draw(self) -> Html {
         let (lines, solid) = self.strokes();
-        html! { <svg class="icon" viewBox="0 0 16 16" aria-hidden="true"><path d={lines} /><path class="solid" d={solid} /></svg> }
+        html! {
+            <svg class="icon" viewBox="0 0 16 16" aria-hidden="true">
+                <path d={lines} />
+                <path class="solid" d={solid} />
+            </svg>
+        }
     }
 
     /// Returns the stroked path and the filled path.

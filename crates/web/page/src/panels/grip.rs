@@ -30,7 +30,16 @@ pub(super) fn grip() -> Html {
         event.stop_propagation();
         resize(&event.target_unchecked_into(), |top| top + step);
     };
-    html! { <button class="grip" aria-label={words::RESIZE.spoken()} title={words::RESIZE.spoken()} {onpointerdown} {onpointermove} {onkeydown} /> }
+    html! {
+        <button
+            class="grip"
+            aria-label={words::RESIZE.spoken()}
+            title={words::RESIZE.spoken()}
+            {onpointerdown}
+            {onpointermove}
+            {onkeydown}
+        />
+    }
 }
 
 /// Moves the drawer's top edge. The style sheet limits the height.

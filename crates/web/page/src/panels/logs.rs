@@ -122,8 +122,19 @@ impl Cluster {
             let twin = twin.and_then(|twin| twin.log(Some(*node)));
             let label = words::log_outline(log);
             html! {
-                <div class={classes!("logs-row", self.cuts.contains(node).then_some("cut"), part.is_gone().then_some("gone"))}>
-                    <span class={classes!(part.class(), (selected == Some(*node)).then_some("selected"))} data-name={node.to_string()}>{ role_inline(*part) }{ node.to_string() }if let Some(name) = self.figure.get(node.index()) { <i>{ name }</i> }</span>
+                <div
+                    class={classes!("logs-row", self.cuts.contains(node).then_some("cut"), part.is_gone().then_some("gone"))}
+                >
+                    <span
+                        class={classes!(part.class(), (selected == Some(*node)).then_some("selected"))}
+                        data-name={node.to_string()}
+                    >
+                        { role_inline(*part) }
+                        { node.to_string() }
+                        if let Some(name) = self.figure.get(node.index()) {
+                            <i>{ name }</i>
+                        }
+                    </span>
                     <div class="terms" role="group" aria-label={label}>
                         { for widths.iter().map(|column| self.tile(row, *column, twin)) }
                     </div>
@@ -134,10 +145,14 @@ impl Cluster {
         let has_counts = twin.is_none() && !is_dense && self.rows.len() > 1;
         let lines = self.rows.len() + usize::from(has_counts);
         html! {
-            <div class={classes!("logs-table", (lines >= 5).then_some("tall"), (lines >= 7).then_some("taller"), is_dense.then_some("dense"), (!self.figure.is_empty()).then_some("figure"))}>
+            <div
+                class={classes!("logs-table", (lines >= 5).then_some("tall"), (lines >= 7).then_some("taller"), is_dense.then_some("dense"), (!self.figure.is_empty()).then_some("figure"))}
+            >
                 { head(&logs, &widths, self.uncounted()) }
                 { for self.rows.iter().map(row) }
-                if has_counts { { self.counts(&widths) } }
+                if has_counts {
+                    { self.counts(&widths) }
+                }
             </div>
         }
     }
@@ -165,7 +180,9 @@ impl Cluster {
             Cell::Compacted => return plain("compacted", String::new()),
             Cell::Sentinel(_) => return plain("compacted", words::DISCARDED.to_string()),
             Cell::Entries { last, .. } if is_folded => {
-                return html! { <span class={classes!("same", width)} data-name={names(last)}>{ "…" }</span> };
+                return html! {
+                    <span class={classes!("same", width)} data-name={names(last)}>{ "…" }</span>
+                };
             }
             Cell::Entries { terms, last, state } => (terms, last, state),
         };
@@ -199,10 +216,18 @@ impl Cluster {
             <span {class} {title} data-name={names(last)}>
                 <small data-name={Reference::Term(terms.1).id()}>
                     <u>{ words::TERM.html() }{ " " }</u>
-                    <b>{ if terms.0 == terms.1 { terms.1.to_string() } else { format!("{}–{}", terms.0, terms.1) } }</b>
-                    if let Some((_, term)) = before { <s>{ term }</s> }
+                    <b>
+                        { if terms.0 == terms.1 { terms.1.to_string() } else { format!("{}–{}", terms.0, terms.1) } }
+                    </b>
+                    if let Some((_, term)) = before {
+                        <s>{ term }</s>
+                    }
                 </small>
-                <p class={matches!(content, Some(Content::Command(_) | Content::Empty)).then_some("wordy")}>{ self.content(content, (last, terms.1), last + 1 - first.max(log.sentinel.0 + 1)) }</p>
+                <p
+                    class={matches!(content, Some(Content::Command(_) | Content::Empty)).then_some("wordy")}
+                >
+                    { self.content(content, (last, terms.1), last + 1 - first.max(log.sentinel.0 + 1)) }
+                </p>
             </span>
         }
     }
@@ -215,7 +240,12 @@ impl Cluster {
         match content {
             Some(Content::Command(label)) => command(label, color(label)),
             Some(Content::Empty) => {
-                html! { <em><u>{ words::EMPTY_ENTRY[0].html() }</u><i>{ words::EMPTY_ENTRY[1].html() }</i></em> }
+                html! {
+                    <em>
+                        <u>{ words::EMPTY_ENTRY[0].html() }</u>
+                        <i>{ words::EMPTY_ENTRY[1].html() }</i>
+                    </em>
+                }
             }
             _ if count > 1 => html! { <em>{ "×" }{ count }</em> },
             Some(Content::Internal) | None => html! { <em>{ "…" }</em> },
@@ -236,11 +266,19 @@ impl Cluster {
             let is_counted = first == last && width != Width::Fold && is_clear && holders > 0;
             html! {
                 <span class={classes!(width.class(), has_majority.then_some("agreed"))}>
-                    if is_counted { { words::disks(holders, self.voters) }<u>{ words::majority(has_majority).html() }</u> }
+                    if is_counted {
+                        { words::disks(holders, self.voters) }
+                        <u>{ words::majority(has_majority).html() }</u>
+                    }
                 </span>
             }
         };
-        html! { <div class="logs-row counts"><span /><div>{ for widths.iter().map(count) }</div></div> }
+        html! {
+            <div class="logs-row counts">
+                <span />
+                <div>{ for widths.iter().map(count) }</div>
+            </div>
+        }
     }
 
     /// Draws the table, and a legend of the kinds of tiles that it has.
@@ -252,7 +290,14 @@ impl Cluster {
                 .any(|log| log.last().0 > log.sentinel.0 && conflicts(log, log.last().0, leading))
         });
         let kinds = words::LOGS_LEGEND.iter().zip([true, has_unstable, has_conflict]);
-        let kinds = kinds.filter(|(_, is_there)| *is_there).map(|((class, word), _)| html! { <span data-for={*class}><i class={*class} />{ word.html() }</span> });
+        let kinds = kinds.filter(|(_, is_there)| *is_there).map(|((class, word), _)| {
+            html! {
+                <span data-for={*class}>
+                    <i class={*class} />
+                    { word.html() }
+                </span>
+            }
+        });
         html! {
             <>
                 { self.table(&self.columns(), selected, None) }
@@ -407,10 +452,25 @@ fn head(logs: &[&LogView], widths: &[(Column, Width)], uncounted: u64) -> Html {
             _ if first < last && last < 100 => format!("{first}–{last}").into(),
             _ if first < last => format!("…{last}").into(),
             _ if width == Width::Fold => last.into(),
-            0..10 => html! { <><u>{ words::ENTRY.html() }{ " " }</u>{ last }</> },
-            hundreds => html! { <><i>{ hundreds }</i>{ format!("{:02}", last % 100) }</> },
+            0..10 => html! {
+                <>
+                    <u>{ words::ENTRY.html() }{ " " }</u>
+                    { last }
+                </>
+            },
+            hundreds => html! {
+                <>
+                    <i>{ hundreds }</i>
+                    { format!("{:02}", last % 100) }
+                </>
+            },
         };
         html! { <span class={width.class()}>{ text }</span> }
     };
-    html! { <div class="logs-row logs-head" aria-hidden="true"><span /><div>{ for widths.iter().map(index) }</div></div> }
+    html! {
+        <div class="logs-row logs-head" aria-hidden="true">
+            <span />
+            <div>{ for widths.iter().map(index) }</div>
+        </div>
+    }
 }

@@ -25,8 +25,24 @@ pub(crate) fn menu(
     let name = name.map(Text::spoken);
     html! {
         <>
-            <button {class} popovertarget={id} aria-label={name} title={name} onclick={move |event| place(id, &event)}>{ label }</button>
-            <ol {id} class="menu" popover="auto" onclick={|_| _ = browser::close_menu()} onkeydown={|event| go_along(&event)}>{ for items }</ol>
+            <button
+                {class}
+                popovertarget={id}
+                aria-label={name}
+                title={name}
+                onclick={move |event| place(id, &event)}
+            >
+                { label }
+            </button>
+            <ol
+                {id}
+                class="menu"
+                popover="auto"
+                onclick={|_| _ = browser::close_menu()}
+                onkeydown={|event| go_along(&event)}
+            >
+                { for items }
+            </ol>
         </>
     }
 }
@@ -105,8 +121,17 @@ pub(crate) fn action_button(
 ) -> Html {
     let row = action.row();
     html! {
-        <button {class} disabled={!possible.has(action)} title={row.title.map(Text::spoken)} aria-keyshortcuts={row.shortcut()} onclick={actions.running(action)}>
-            { word.spoken() }if let Some(key) = row.caps.split(' ').next().filter(|key| !key.is_empty()) { <kbd aria-hidden="true">{ key }</kbd> }
+        <button
+            {class}
+            disabled={!possible.has(action)}
+            title={row.title.map(Text::spoken)}
+            aria-keyshortcuts={row.shortcut()}
+            onclick={actions.running(action)}
+        >
+            { word.spoken() }
+            if let Some(key) = row.caps.split(' ').next().filter(|key| !key.is_empty()) {
+                <kbd aria-hidden="true">{ key }</kbd>
+            }
         </button>
     }
 }

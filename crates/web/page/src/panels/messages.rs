@@ -156,14 +156,33 @@ pub(crate) fn Messages(props: &Props) -> Html {
     html! {
         <>
             <div class="chart" ref={frame}>
-                <svg class="lane-names" height={height.clone()}>{ names(&chart, &props.nodes) }</svg>
-                <div class="roll" ref={roll} tabindex="0" role="group" aria-label={words::DIAGRAM.spoken()} {onkeydown}>
-                    <svg width={chart.width().max(width).to_string()} {height} {onclick} aria-hidden="true">
+                <svg class="lane-names" height={height.clone()}>
+                    { names(&chart, &props.nodes) }
+                </svg>
+                <div
+                    class="roll"
+                    ref={roll}
+                    tabindex="0"
+                    role="group"
+                    aria-label={words::DIAGRAM.spoken()}
+                    {onkeydown}
+                >
+                    <svg
+                        width={chart.width().max(width).to_string()}
+                        {height}
+                        {onclick}
+                        aria-hidden="true"
+                    >
                         { background(&chart) }
                         { hops(&others, false) }
                         { bars(&arrows, chart.end().1, props.is_numbered) }
                         if now < chart.end().1 {
-                            <rect class="later" x={now.to_string()} width={(chart.width() - now).to_string()} height="100%" />
+                            <rect
+                                class="later"
+                                x={now.to_string()}
+                                width={(chart.width() - now).to_string()}
+                                height="100%"
+                            />
                             <path class="now" d={format!("M{now} 0V{}", chart.height())} />
                         }
                         { hops(&picked, true) }
@@ -177,7 +196,14 @@ pub(crate) fn Messages(props: &Props) -> Html {
 
 /// Draws the kinds of arrows.
 pub(crate) fn legend() -> Html {
-    let kind = |(class, word): &(&'static str, phrase::Text)| html! { <span class={*class}><u />{ word.html() }</span> };
+    let kind = |(class, word): &(&'static str, phrase::Text)| {
+        html! {
+            <span class={*class}>
+                <u />
+                { word.html() }
+            </span>
+        }
+    };
     html! { <p class="arrow-kinds">{ for words::ARROW_KINDS.iter().map(kind) }</p> }
 }
 
@@ -202,13 +228,29 @@ fn names(chart: &Chart<'_>, nodes: &[NodeView]) -> Html {
             None
         };
         html! {
-            <g class={part.map_or("m-client", Part::class)} transform={format!("translate(0 {})", chart.y(*party).unwrap_or(0))}>
-                if let Some(part) = part { <path d={super::glyph::role_path(part, 5.0)} transform="translate(6 0)" /> }
-                <text x={if part.is_some() { "16" } else { "0" }}>{ words::party(*party) }</text>
+            <g
+                class={part.map_or("m-client", Part::class)}
+                transform={format!("translate(0 {})", chart.y(*party).unwrap_or(0))}
+            >
+                if let Some(part) = part {
+                    <path d={super::glyph::role_path(part, 5.0)} transform="translate(6 0)" />
+                }
+                <text
+                    x={if part.is_some() { "16" } else { "0" }}
+                >
+                    { words::party(*party) }
+                </text>
             </g>
         }
     };
-    html! { <>{ for chart.lanes.iter().map(name) }<text class="quiet" y={(chart.height() - 10).to_string()}>{ words::TIME_ARROW.html() }</text></> }
+    html! {
+        <>
+            { for chart.lanes.iter().map(name) }
+            <text class="quiet" y={(chart.height() - 10).to_string()}>
+                { words::TIME_ARROW.html() }
+            </text>
+        </>
+    }
 }
 
 fn cross((x, y): Point, size: i32) -> String {
@@ -216,7 +258,12 @@ fn cross((x, y): Point, size: i32) -> String {
 }
 
 fn paths(paths: &Map<String, String>) -> Html {
-    paths.iter().map(|(class, shape)| html! { <path key={class.clone()} class={class.clone()} d={shape.clone()} /> }).collect()
+    paths
+        .iter()
+        .map(|(class, shape)| {
+            html! { <path key={class.clone()} class={class.clone()} d={shape.clone()} /> }
+        })
+        .collect()
 }
 
 /// Draws the pauses, the partitions, and each lane in the role that its server had.
@@ -249,12 +296,27 @@ fn background(chart: &Chart<'_>) -> Html {
     let pause = |(span, length_ns): (std::ops::Range<i32>, u64)| {
         html! {
             <g class="pause">
-                <rect x={(span.start + 1).to_string()} width={(span.len() - 2).to_string()} height="100%" rx="4" />
-                <text x={span.start.midpoint(span.end).to_string()} y={(chart.height() - 10).to_string()}>{ quantity::span(length_ns) }</text>
+                <rect
+                    x={(span.start + 1).to_string()}
+                    width={(span.len() - 2).to_string()}
+                    height="100%"
+                    rx="4"
+                />
+                <text
+                    x={span.start.midpoint(span.end).to_string()}
+                    y={(chart.height() - 10).to_string()}
+                >
+                    { quantity::span(length_ns) }
+                </text>
             </g>
         }
     };
-    html! { <><g>{ for chart.pauses().map(pause) }</g><g>{ paths(&lines) }</g></> }
+    html! {
+        <>
+            <g>{ for chart.pauses().map(pause) }</g>
+            <g>{ paths(&lines) }</g>
+        </>
+    }
 }
 
 fn hops(arrows: &[&Arrow<'_>], is_picked: bool) -> Html {
@@ -314,10 +376,18 @@ fn bars(arrows: &[Arrow<'_>], end: i32, is_numbered: bool) -> Html {
         taken.extend(line.map(|line| (line, x - half, x + half)));
         html! {
             <>
-                <path class={classes!("request", request.answered.is_none().then_some("open"))} d={format!("M{left} {y}H{}", right.max(left + 2))} />
-                if let Some(line) = line { <text class="word" x={format!("{x:.0}")} y={line.to_string()}>{ text }</text> }
+                <path
+                    class={classes!("request", request.answered.is_none().then_some("open"))}
+                    d={format!("M{left} {y}H{}", right.max(left + 2))}
+                />
+                if let Some(line) = line {
+                    <text class="word" x={format!("{x:.0}")} y={line.to_string()}>{ text }</text>
+                }
                 if let Some(number) = order.iter().position(|own| *own == place) {
-                    <g class="turn" transform={format!("translate({x:.0} {})", y + 8)}><circle r="12" /><text>{ number + 1 }</text></g>
+                    <g class="turn" transform={format!("translate({x:.0} {})", y + 8)}>
+                        <circle r="12" />
+                        <text>{ number + 1 }</text>
+                    </g>
                 }
             </>
         }
@@ -344,11 +414,19 @@ pub(crate) fn fields(engine: &EngineText, card: &MessageCard, writes: &[WriteVie
         card.term > 0 && matches!(card.hop.class, MessageClass::Vote | MessageClass::Heartbeat);
     html! {
         <span class="payload">
-            if has_term { <span class={tint(card.term)}>{ engine.term_named(card.term) }</span> }
-            if !card.fields.is_empty() { <span class="fields">{ card.fields.html() }</span> }
+            if has_term {
+                <span class={tint(card.term)}>{ engine.term_named(card.term) }</span>
+            }
+            if !card.fields.is_empty() {
+                <span class="fields">{ card.fields.html() }</span>
+            }
             { card.command.as_ref().map(|label| command(label, color_of(label, writes))) }
             if let Some(Tag::Reply(reply)) = &card.hop.tag {
-                if let Reply::Read(Some(value)) = reply { { pill(&value.text, value.color) } } else { <b>{ words::reply(reply) }</b> }
+                if let Reply::Read(Some(value)) = reply {
+                    { pill(&value.text, value.color) }
+                } else {
+                    <b>{ words::reply(reply) }</b>
+                }
             }
         </span>
     }
@@ -364,7 +442,12 @@ fn readout(engine: &EngineText, props: &Props) -> Html {
         } else {
             None
         };
-        html! { <>{ part.map(role_inline) }<b>{ words::party(party) }</b></> }
+        html! {
+            <>
+                { part.map(role_inline) }
+                <b>{ words::party(party) }</b>
+            </>
+        }
     };
     // The diagram knows the end of a message that is still in flight at the shown time.
     let hop = props.view.hops.iter().find(|hop| hop.id == card.hop.id).unwrap_or(&card.hop);
@@ -373,8 +456,13 @@ fn readout(engine: &EngineText, props: &Props) -> Html {
             <span class="ends">{ name(hop.from) }{ "→" }{ name(hop.to) }</span>
             <b>{ card.headline.html() }</b>
             { fields(engine, card, &props.writes) }
-            if matches!(hop.fate, Fate::LostOnTheWay | Fate::LostAtReceiver) { <span class="broken">{ words::LOST.html() }</span> }
-            <small>{ words::name_in_paper(&card.kind).map(|name| name + " · ") }{ &card.kind }</small>
+            if matches!(hop.fate, Fate::LostOnTheWay | Fate::LostAtReceiver) {
+                <span class="broken">{ words::LOST.html() }</span>
+            }
+            <small>
+                { words::name_in_paper(&card.kind).map(|name| name + " · ") }
+                { &card.kind }
+            </small>
         </>
     }
 }

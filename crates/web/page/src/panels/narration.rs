@@ -33,7 +33,11 @@ pub(super) fn narration(actions: &Actions, story: &NarrationView, is_playing: bo
         }),
     ];
     let answer = |(place, word): (usize, &String)| {
-        html! { <button onclick={actions.sending(Command::Predict { answer: Some(place) })}>{ words::story(word) }</button> }
+        html! {
+            <button onclick={actions.sending(Command::Predict { answer: Some(place) })}>
+                { words::story(word) }
+            </button>
+        }
     };
     let mut buttons: Vec<Html> = answers.iter().enumerate().map(answer).collect();
     if !answers.is_empty() {
@@ -56,7 +60,10 @@ pub(super) fn narration(actions: &Actions, story: &NarrationView, is_playing: bo
 /// Draws a lesson's task. Its result stays hidden until the user asks for it.
 pub(super) fn trial(actions: &Actions, Trial { task, sequel }: &Trial) -> Html {
     let said = html! {
-        <span class="told"><b>{ words::TRY_IT.html() }</b>{ with_code(words::story(&task.task)) }</span>
+        <span class="told">
+            <b>{ words::TRY_IT.html() }</b>
+            { with_code(words::story(&task.task)) }
+        </span>
     };
     let next = sequel.clone().map(|sequel| {
         let word = if matches!(sequel, Address::Story { .. }) {
@@ -68,7 +75,10 @@ pub(super) fn trial(actions: &Actions, Trial { task, sequel }: &Trial) -> Html {
     });
     let acts = html! {
         <>
-            <details class="result"><summary>{ words::TRY_RESULT.html() }</summary>{ with_code(words::story(&task.result)) }</details>
+            <details class="result">
+                <summary>{ words::TRY_RESULT.html() }</summary>
+                { with_code(words::story(&task.result)) }
+            </details>
             { next }
             { dismiss(actions, || PageEvent::Try(None)) }
         </>

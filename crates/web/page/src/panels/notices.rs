@@ -100,8 +100,13 @@ fn deletion_warning(actions: &Actions) -> Html {
 /// Draws a notice with its action buttons.
 pub(crate) fn notice(kind: &'static str, said: impl Into<Html>, acts: Html) -> Html {
     html! {
-        <div class="notice" data-kind={kind} role={if kind == "broken" { "alert" } else { "status" }}>
-            <p>{ said.into() }</p><div class="acts-inline">{ acts }</div>
+        <div
+            class="notice"
+            data-kind={kind}
+            role={if kind == "broken" { "alert" } else { "status" }}
+        >
+            <p>{ said.into() }</p>
+            <div class="acts-inline">{ acts }</div>
         </div>
     }
 }
@@ -131,7 +136,9 @@ fn opening(actions: &Actions, opening: &Opening, layout: Layout) -> Html {
     };
     let acts = html! {
         <>
-            if matches!(opening, Opening::Directories(booted) if booted.is_short) { { act(actions, words::FORCE, false, force) } }
+            if matches!(opening, Opening::Directories(booted) if booted.is_short) {
+                { act(actions, words::FORCE, false, force) }
+            }
             { dismiss(actions, || PageEvent::OpeningRead) }
         </>
     };
@@ -139,7 +146,11 @@ fn opening(actions: &Actions, opening: &Opening, layout: Layout) -> Html {
     if layout == Layout::Story {
         // A story introduces itself.
         let has_words = *differs || !caption.title.is_empty() || !caption.sentence.is_empty();
-        return html! { if has_words { { notice(kind, html! { <>{ sender(caption) }{ differs.then_some(said) }</> }, acts) } } };
+        return html! {
+            if has_words {
+                { notice(kind, html! { <>{ sender(caption) }{ differs.then_some(said) }</> }, acts) }
+            }
+        };
     }
     let again = act(actions, words::FROM_BEGINNING, false, |actions| {
         actions.go_to(0);
@@ -153,7 +164,14 @@ fn opening(actions: &Actions, opening: &Opening, layout: Layout) -> Html {
 fn sender(Caption { title, sentence, .. }: &Caption) -> Html {
     html! {
         if !title.is_empty() || !sentence.is_empty() {
-            <span class="sender">{ words::SENDER_SAYS }<bdi><b>{ title }</b>{ " " }{ sentence }</bdi></span>
+            <span class="sender">
+                { words::SENDER_SAYS }
+                <bdi>
+                    <b>{ title }</b>
+                    { " " }
+                    { sentence }
+                </bdi>
+            </span>
         }
     }
 }
@@ -164,7 +182,11 @@ fn storage(actions: &Actions, status: &StorageStatus) -> Html {
         |word| act(actions, word, false, |actions| actions.send(Command::ContinueInMemory));
     let acts = match status {
         StorageStatus::HeldByOtherTab => html! {
-            <>{ in_memory(words::NEW_IN_MEMORY) }{ others(actions) }{ act(actions, words::TAKE_OVER, true, |actions| actions.send(Command::TakeOver)) }</>
+            <>
+                { in_memory(words::NEW_IN_MEMORY) }
+                { others(actions) }
+                { act(actions, words::TAKE_OVER, true, |actions| actions.send(Command::TakeOver)) }
+            </>
         },
         StorageStatus::Missing { .. }
         | StorageStatus::Full { .. }
@@ -172,13 +194,21 @@ fn storage(actions: &Actions, status: &StorageStatus) -> Html {
         StorageStatus::Damaged { .. }
         | StorageStatus::TooLarge { .. }
         | StorageStatus::Unopened => html! {
-            <>{ in_memory(words::NEW_IN_MEMORY) }{ others(actions) }{ act(actions, words::START_FRESH, false, |actions| actions.try_to(|id| Command::Begin { id, cluster: None })) }</>
+            <>
+                { in_memory(words::NEW_IN_MEMORY) }
+                { others(actions) }
+                { act(actions, words::START_FRESH, false, |actions| actions.try_to(|id| Command::Begin { id, cluster: None })) }
+            </>
         },
         StorageStatus::InMemory { why: MemoryReason::Deleted } => {
             act(actions, words::KEEP, true, keep)
         }
         StorageStatus::Newer { .. } => html! {
-            <>{ in_memory(words::NEW_IN_MEMORY) }{ others(actions) }{ act(actions, words::RELOAD, true, |_| browser::reload()) }</>
+            <>
+                { in_memory(words::NEW_IN_MEMORY) }
+                { others(actions) }
+                { act(actions, words::RELOAD, true, |_| browser::reload()) }
+            </>
         },
         StorageStatus::InMemory { why: MemoryReason::NoStorage } => {
             act(actions, words::SAVE, false, Actions::save)
@@ -211,10 +241,24 @@ fn force(actions: &Actions) {
 fn act(actions: &Actions, word: Text, strong: bool, act: impl Fn(&Actions) + 'static) -> Html {
     let actions = actions.clone();
     html! {
-        <button class={classes!(strong.then_some("strong"))} onclick={Callback::from(move |_| act(&actions))}>{ word.html() }</button>
+        <button
+            class={classes!(strong.then_some("strong"))}
+            onclick={Callback::from(move |_| act(&actions))}
+        >
+            { word.html() }
+        </button>
     }
 }
 
 pub(super) fn dismiss(actions: &Actions, event: impl Fn() -> PageEvent + 'static) -> Html {
-    html! { <button class="plain dismiss" aria-label={words::DISMISS.spoken()} title={words::DISMISS.spoken()} onclick={actions.changing(event)}>{ Icon::Close.draw() }</button> }
+    html! {
+        <button
+            class="plain dismiss"
+            aria-label={words::DISMISS.spoken()}
+            title={words::DISMISS.spoken()}
+            onclick={actions.changing(event)}
+        >
+            { Icon::Close.draw() }
+        </button>
+    }
 }

@@ -60,14 +60,28 @@ pub(crate) fn Requests(props: &Props) -> Html {
     };
     html! {
         <div class="log requests">
-            <div class="panel-head">{ props.tabs.clone() }
-                <label><input type="checkbox" checked={is_filtered} onchange={toggle} />{ words::ONLY_HIT.html() }</label>
-                <input type="search" placeholder={words::FIND_REQUEST.spoken()} aria-label={words::FIND_REQUEST.spoken()} oninput={typed} />
+            <div class="panel-head">
+                { props.tabs.clone() }
+                <label>
+                    <input type="checkbox" checked={is_filtered} onchange={toggle} />
+                    { words::ONLY_HIT.html() }
+                </label>
+                <input
+                    type="search"
+                    placeholder={words::FIND_REQUEST.spoken()}
+                    aria-label={words::FIND_REQUEST.spoken()}
+                    oninput={typed}
+                />
             </div>
-            <p role="status">{ words::requests_found(rows.len(), count) }
-                if let Some(run) = run { <button onclick={run}>{ words::RUN_REQUESTS.html() }</button> }
+            <p role="status">
+                { words::requests_found(rows.len(), count) }
+                if let Some(run) = run {
+                    <button onclick={run}>{ words::RUN_REQUESTS.html() }</button>
+                }
             </p>
-            <ol tabindex="0" aria-label={words::REQUESTS.spoken()}>{ for rows.iter().map(|row| line(&actions, &log_line(row))) }</ol>
+            <ol tabindex="0" aria-label={words::REQUESTS.spoken()}>
+                { for rows.iter().map(|row| line(&actions, &log_line(row))) }
+            </ol>
         </div>
     }
 }

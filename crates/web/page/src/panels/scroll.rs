@@ -78,8 +78,14 @@ pub(crate) fn Scroll(props: &Props) -> Html {
         });
     }
     html! {
-        <div class={classes!("scroll", props.class)} ref={list} role="region" aria-label={props.label.spoken()}
-            onscroll={move |_| sight.scrolled()} onkeydown={props.onkeydown.clone()}>
+        <div
+            class={classes!("scroll", props.class)}
+            ref={list}
+            role="region"
+            aria-label={props.label.spoken()}
+            onscroll={move |_| sight.scrolled()}
+            onkeydown={props.onkeydown.clone()}
+        >
             <div class="length" />
             <div class="part" ref={part}>{ props.children.clone() }</div>
         </div>

@@ -25,8 +25,12 @@ pub(crate) fn choices(actions: &Actions, fate: &Failure) -> Html {
     html! {
         <>
             // Its answer is a place on the timeline, which a story does not have.
-            if actions.page().navigation.layout != Layout::Story { { button(Question::Cause, words::CAUSE, words::CAUSE_TITLE) } }
-            if matches!(fate, Failure::Broken(_)) { { button(Question::Fewest, words::FEWEST, words::FEWEST_TITLE) } }
+            if actions.page().navigation.layout != Layout::Story {
+                { button(Question::Cause, words::CAUSE, words::CAUSE_TITLE) }
+            }
+            if matches!(fate, Failure::Broken(_)) {
+                { button(Question::Fewest, words::FEWEST, words::FEWEST_TITLE) }
+            }
         </>
     }
 }
@@ -60,7 +64,12 @@ pub(crate) fn said(actions: &Actions, search: &RunSearch) -> Html {
         }
         (Question::Cause, _, None) => (words::no_cause(name, &found.moments), html! {}),
         (Question::Fewest, Some(text), _) => {
-            let said = html! { <>{ words::fewest(name, lines(text).len()) }<code class="reproduction">{ lines(text).join("\n") }</code></> };
+            let said = html! {
+                <>
+                    { words::fewest(name, lines(text).len()) }
+                    <code class="reproduction">{ lines(text).join("\n") }</code>
+                </>
+            };
             return notice(
                 "plain",
                 said,

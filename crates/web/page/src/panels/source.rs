@@ -34,7 +34,11 @@ pub(crate) enum DetailLevel {
 
 /// Draws the functions of a key.
 pub(crate) fn source(key: &str, room: DetailLevel) -> Html {
-    html! { if !key.is_empty() { <Functions of={key.to_owned()} {room} /> } }
+    html! {
+        if !key.is_empty() {
+            <Functions of={key.to_owned()} {room} />
+        }
+    }
 }
 
 #[derive(Properties, PartialEq)]
@@ -58,7 +62,12 @@ fn Functions(Props { of, room }: &Props) -> Html {
                 within(
                     "p",
                     "",
-                    html! { <>{ words::source_label(&row.label) }{ links(row, version.as_deref(), usize::MAX) }</> },
+                    html! {
+                        <>
+                            { words::source_label(&row.label) }
+                            { links(row, version.as_deref(), usize::MAX) }
+                        </>
+                    },
                 )
             };
             within("div", "sources", html! { <>{ switch }{ for rows.map(row) }</> })
@@ -79,9 +88,19 @@ pub(crate) fn Upstream(props: &UpstreamProps) -> Html {
     let found = use_declarations(&props.names);
     let link = |(name, found): (&String, &Option<Declaration>)| {
         let (name, href) = found.as_ref().map_or((name, None), |it| (&it.name, Some(&it.address)));
-        html! { <a href={href.cloned()} target="_blank" rel="noreferrer"><code>{ name }</code></a> }
+        html! {
+            <a href={href.cloned()} target="_blank" rel="noreferrer">
+                <code>{ name }</code>
+            </a>
+        }
     };
-    html! { <p class="upstream">{ words::UPSTREAM.spoken() }{ for props.names.iter().zip(&found).map(link) }{ tags(found.iter().flatten()) }</p> }
+    html! {
+        <p class="upstream">
+            { words::UPSTREAM.spoken() }
+            { for props.names.iter().zip(&found).map(link) }
+            { tags(found.iter().flatten()) }
+        </p>
+    }
 }
 
 /// Looks up functions in the cluster's release. All are missing until the table has loaded.
@@ -128,7 +147,11 @@ fn links(row: &Source, version: Option<&str>, most: usize) -> Html {
     let all = || row.functions.iter().take(most).map(|function| function.in_version(version));
     let link = |Declaration { name, address, tag }: &Declaration| {
         let title = format!("{} · {tag}", words::source_label(&row.label));
-        html! { <a class="source" href={address.clone()} {title} target="_blank" rel="noreferrer">{ name }</a> }
+        html! {
+            <a class="source" href={address.clone()} {title} target="_blank" rel="noreferrer">
+                { name }
+            </a>
+        }
     };
     all().map(link).chain((most > 1).then(|| tags(all()))).collect()
 }

@@ -49,16 +49,28 @@ pub(crate) fn Terminal(Props { attempt, transcript, programs, version }: &Props)
     let look = |line| html! { <button class="mono" onclick={enter(line)}>{ line }</button> };
     html! {
         <div class="terminal">
-            <div class="scrollback" ref={screen} onclick={|_| browser::focus_unless_selecting(PROMPT)}>
+            <div
+                class="scrollback"
+                ref={screen}
+                onclick={|_| browser::focus_unless_selecting(PROMPT)}
+            >
                 { within("pre", "", words::banner(version.as_deref().unwrap_or_default(), attempt.pause_ns)) }
-                <div role="log" aria-label={words::TERMINAL.spoken()}>{ for attempt.entries.iter().enumerate().map(entry) }</div>
-                <Prompt transcript={transcript.clone()} verbs={Rc::new(completion::with_names(programs))} keys={Rc::new(attempt.names.clone())} />
+                <div role="log" aria-label={words::TERMINAL.spoken()}>
+                    { for attempt.entries.iter().enumerate().map(entry) }
+                </div>
+                <Prompt
+                    transcript={transcript.clone()}
+                    verbs={Rc::new(completion::with_names(programs))}
+                    keys={Rc::new(attempt.names.clone())}
+                />
             </div>
             <div class="looks">
                 if attempt.is_blocked {
-                    { within("span", "quiet", words::STILL_RUNNING) }{ button("mono", words::CTRL_C, enter(INTERRUPT)) }
+                    { within("span", "quiet", words::STILL_RUNNING) }
+                    { button("mono", words::CTRL_C, enter(INTERRUPT)) }
                 } else {
-                    { within("span", "quiet", words::LOOK_AROUND) }{ for LOOKS.map(look) }
+                    { within("span", "quiet", words::LOOK_AROUND) }
+                    { for LOOKS.map(look) }
                 }
             </div>
         </div>
@@ -81,8 +93,12 @@ fn entry((at, entry): (usize, &TerminalEntry)) -> Html {
     };
     html! {
         <>
-            if entry.line != INTERRUPT { <pre class="typed" data-number={(at + 1).to_string()}>{ "$ " }{ &entry.line }</pre> }
-            <pre>{ for entry.output.iter().map(piece) }</pre>
+            if entry.line != INTERRUPT {
+                <pre class="typed" data-number={(at + 1).to_string()}>{ "$ " }{ &entry.line }</pre>
+            }
+            <pre>
+                { for entry.output.iter().map(piece) }
+            </pre>
         </>
     }
 }

@@ -61,7 +61,9 @@ pub(crate) fn button(class: &'static str, word: Text, onclick: Callback<MouseEve
 /// Draws a link to an address of this page. The class `current` marks the address that is shown.
 pub(crate) fn link(class: &'static str, address: &Address, inside: impl Into<Html>) -> Html {
     fn draw(class: &'static str, href: String, inside: Html) -> Html {
-        html! { <a {class} {href} aria-current={(class == "current").then_some("page")}>{ inside }</a> }
+        html! {
+            <a {class} {href} aria-current={(class == "current").then_some("page")}>{ inside }</a>
+        }
     }
     draw(class, address.to_string(), inside.into())
 }
@@ -69,7 +71,11 @@ pub(crate) fn link(class: &'static str, address: &Address, inside: impl Into<Htm
 /// Draws an option of a `select`. A browser ignores the attribute `selected` of an option that was once chosen, so the key
 /// replaces the element whenever that attribute changes.
 pub(crate) fn option(value: &str, label: &str, selected: bool) -> Html {
-    html! { <option key={format!("{selected} {value}")} value={value.to_owned()} {selected}>{ label }</option> }
+    html! {
+        <option key={format!("{selected} {value}")} value={value.to_owned()} {selected}>
+            { label }
+        </option>
+    }
 }
 
 /// Draws a sentence with markup at its [`SLOT`], whose position depends on the language.

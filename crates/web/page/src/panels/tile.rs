@@ -49,17 +49,28 @@ pub(crate) fn color_of(label: &Label, writes: &[WriteView]) -> Option<Color> {
 
 /// Draws a value on its color.
 pub(crate) fn pill(value: &str, color: Option<Color>) -> Html {
-    html! { <span class={classes!("pill", color.map(hue))} data-name={Reference::Value(value).id()}>{ short_value(value) }</span> }
+    html! {
+        <span class={classes!("pill", color.map(hue))} data-name={Reference::Value(value).id()}>
+            { short_value(value) }
+        </span>
+    }
 }
 
 /// Draws a command within a line of text. A narrow place hides the part with the class `subject`.
 pub(crate) fn command(label: &Label, color: Option<Color>) -> Html {
     match label {
         Label::Put { key, value } => html! {
-            <span class="command"><span class="subject">{ short_key(key) }{ "=" }</span>{ pill(value, color) }</span>
+            <span class="command">
+                <span class="subject">{ short_key(key) }{ "=" }</span>
+                { pill(value, color) }
+            </span>
         },
         Label::Other(_) => {
-            html! { <span class="command"><span class="subject other">{ halves(label).concat() }</span></span> }
+            html! {
+                <span class="command">
+                    <span class="subject other">{ halves(label).concat() }</span>
+                </span>
+            }
         }
     }
 }
@@ -89,7 +100,15 @@ pub(crate) fn name_of(label: &Label) -> Option<String> {
 /// Draws a label as code.
 pub(crate) fn code(label: &Label) -> Html {
     let [first, second] = halves(label);
-    html! { <code class={matches!(label, Label::Other(_)).then_some("other")} data-name={name_of(label)}><span>{ first }</span><span>{ second }</span></code> }
+    html! {
+        <code
+            class={matches!(label, Label::Other(_)).then_some("other")}
+            data-name={name_of(label)}
+        >
+            <span>{ first }</span>
+            <span>{ second }</span>
+        </code>
+    }
 }
 
 /// Returns the color class and the text of an entry's tile in a column.
@@ -97,7 +116,11 @@ pub(crate) fn contents(content: &Content) -> (&'static str, Html) {
     match content {
         Content::Command(label) => (
             hue(label.color()),
-            html! { <code title={label.to_string()} data-name={name_of(label)}>{ in_column(label) }</code> },
+            html! {
+                <code title={label.to_string()} data-name={name_of(label)}>
+                    { in_column(label) }
+                </code>
+            },
         ),
         Content::Empty => ("run", within("span", "", words::EMPTY_ENTRY[1])),
         Content::Internal => ("run", within("span", "", words::play::SETUP_ENTRY)),
@@ -124,7 +147,14 @@ fn in_column(label: &Label) -> String {
 
 /// Draws a followed write within a line of text.
 pub(crate) fn chip(write: &WriteView, is_unsynced: bool) -> Html {
-    html! { <code class={classes!("chip", hue(write.color), is_unsynced.then_some("unsynced"))} data-name={name_of(&write.label)}>{ halves(&write.label).concat() }</code> }
+    html! {
+        <code
+            class={classes!("chip", hue(write.color), is_unsynced.then_some("unsynced"))}
+            data-name={name_of(&write.label)}
+        >
+            { halves(&write.label).concat() }
+        </code>
+    }
 }
 
 /// Draws the result of a request, or that the client still waits.

@@ -32,10 +32,16 @@ pub(super) fn Scale(&Props { first_ns, newest_ns }: &Props) -> Html {
     let place = use_node_ref();
     let (width, _) = use_size(&place);
     let tick = |(at_ns, label): (u64, String)| {
-        html! { <text class="tick" x={share(at_ns, first_ns, newest_ns)} y="50%" dy="17">{ label }</text> }
+        html! {
+            <text class="tick" x={share(at_ns, first_ns, newest_ns)} y="50%" dy="17">
+                { label }
+            </text>
+        }
     };
     html! {
-        <div class="time-scale" ref={place} aria-hidden="true"><svg>{ for labels(first_ns, newest_ns, width).into_iter().map(tick) }</svg></div>
+        <div class="time-scale" ref={place} aria-hidden="true">
+            <svg>{ for labels(first_ns, newest_ns, width).into_iter().map(tick) }</svg>
+        </div>
     }
 }
 

@@ -24,15 +24,28 @@ pub(crate) fn time_bar(actions: &Actions, page: &Page) -> Html {
     let branch = page.timeline.branch().filter(|_| page.timeline.branches.len() > 1);
     let has_undo = super::play::steps::Props::of(page).is_none();
     html! {
-        <section class="timeline" aria-label={words::TIME.spoken()} data-earlier={span.is_earlier.to_string()}>
+        <section
+            class="timeline"
+            aria-label={words::TIME.spoken()}
+            data-earlier={span.is_earlier.to_string()}
+        >
             <Controls {playing} speed={(!playback.is_auto).then_some(speed)} {possible} {has_undo} />
             { track(actions, &Shown { timeline: &page.timeline, curve, span, now_ns, event }) }
-            if span.is_earlier { { action_button(actions, possible, Action::Newest, "newest", words::NEWEST) } }
+            if span.is_earlier {
+                { action_button(actions, possible, Action::Newest, "newest", words::NEWEST) }
+            }
             if let Some(branch) = branch {
-                <button class="plain branch" onclick={actions.changing(|| PageEvent::Open(Card::Branches))} title={words::BRANCHES_TITLE.spoken()}>{ words::branch_name(&branch.name) }</button>
+                <button
+                    class="plain branch"
+                    onclick={actions.changing(|| PageEvent::Open(Card::Branches))}
+                    title={words::BRANCHES_TITLE.spoken()}
+                >
+                    { words::branch_name(&branch.name) }
+                </button>
             }
             <span class="clock" title={words::event(event)}>
-                { note(playback).map(|note| within("small", "", note)) }{ page.scene.as_ref().map(|_| quantity::time(now_ns)) }
+                { note(playback).map(|note| within("small", "", note)) }
+                { page.scene.as_ref().map(|_| quantity::time(now_ns)) }
             </span>
         </section>
     }
@@ -83,8 +96,13 @@ fn Controls(&Props { playing, speed, possible, has_undo }: &Props) -> Html {
     html! {
         <>
             { if playing { button(Action::Play, "play", words::PAUSE) } else { button(Action::Play, "play strong", words::PLAY) } }
-            if has_undo { { button(Action::Undo, "undo", words::play::UNDO) } }
-            if !playing { { button(Action::Back, "stepper", words::BACK) }{ button(Action::Step, "stepper", words::STEP) } }
+            if has_undo {
+                { button(Action::Undo, "undo", words::play::UNDO) }
+            }
+            if !playing {
+                { button(Action::Back, "stepper", words::BACK) }
+                { button(Action::Step, "stepper", words::STEP) }
+            }
             { menu("speed-menu", "plain speed", None, dropping(label), items.collect()) }
         </>
     }

@@ -41,17 +41,27 @@ pub(crate) fn track(actions: &Actions, props: &Shown) -> Html {
     let now = share(props.now_ns, first_ns, newest_ns);
     let seconds = |ns: u64| (ns / 1_000_000_000).to_string();
     html! {
-        <div class="track" role="slider" tabindex="0" aria-label={words::MOMENT.spoken()}
-            aria-valuemin={seconds(first_ns)} aria-valuemax={seconds(newest_ns)} aria-valuenow={seconds(props.now_ns)}
+        <div
+            class="track"
+            role="slider"
+            tabindex="0"
+            aria-label={words::MOMENT.spoken()}
+            aria-valuemin={seconds(first_ns)}
+            aria-valuemax={seconds(newest_ns)}
+            aria-valuenow={seconds(props.now_ns)}
             aria-valuetext={format!("{}, {}", quantity::time(props.now_ns), words::event(props.event))}
-            onpointerdown={pointed(actions, first_ns, newest_ns, true)} onpointermove={pointed(actions, first_ns, newest_ns, false)}>
+            onpointerdown={pointed(actions, first_ns, newest_ns, true)}
+            onpointermove={pointed(actions, first_ns, newest_ns, false)}
+        >
             <Scale {first_ns} {newest_ns} />
             <svg aria-hidden="true">
                 <rect class="rail" y="50%" width="100%" height="3" />
                 <rect class="been" y="50%" width={now.clone()} height="3" />
                 { for props.curve.windows(2).map(|pair| stretch(pair, first_ns, newest_ns)) }
                 { for drawn(&props.timeline.marks, first_ns, newest_ns).into_iter().map(|mark| draw(actions, mark, first_ns, newest_ns)) }
-                <g>{ for ahead.map(|(at_ns, line)| planned(*at_ns, line, share(*at_ns, first_ns, newest_ns))) }</g>
+                <g>
+                    { for ahead.map(|(at_ns, line)| planned(*at_ns, line, share(*at_ns, first_ns, newest_ns))) }
+                </g>
                 <rect class="thumb" x={now} y="50%" width="5" height="16" />
             </svg>
         </div>
@@ -60,7 +70,11 @@ pub(crate) fn track(actions: &Actions, props: &Shown) -> Html {
 
 /// Draws a command that has yet to run.
 fn planned(at_ns: u64, line: &str, cx: String) -> Html {
-    html! { <circle class="planned" {cx} cy="50%" r="4"><title>{ format!("{}{}{line}", quantity::time(at_ns), words::COLON) }</title></circle> }
+    html! {
+        <circle class="planned" {cx} cy="50%" r="4">
+            <title>{ format!("{}{}{line}", quantity::time(at_ns), words::COLON) }</title>
+        </circle>
+    }
 }
 
 /// Returns a time's horizontal position between two other times.
@@ -117,8 +131,16 @@ fn draw(actions: &Actions, mark: &Mark, first_ns: u64, newest_ns: u64) -> Html {
     });
     let node = mark.node.map_or_else(String::new, |node| format!("{node} "));
     html! {
-        <text key={mark.event} data-kind={mark.kind.name()} x={share(mark.at_ns, first_ns, newest_ns)} y="50%" onpointerdown={click}>
-            <title>{ format!("{}{}{node}{}", quantity::time(mark.at_ns), words::COLON, mark.text) }</title>
+        <text
+            key={mark.event}
+            data-kind={mark.kind.name()}
+            x={share(mark.at_ns, first_ns, newest_ns)}
+            y="50%"
+            onpointerdown={click}
+        >
+            <title>
+                { format!("{}{}{node}{}", quantity::time(mark.at_ns), words::COLON, mark.text) }
+            </title>
             { words::mark(mark.kind) }
         </text>
     }

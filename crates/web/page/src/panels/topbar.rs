@@ -178,9 +178,20 @@ pub(crate) fn of_frame(page: &Page) -> Html {
         page.address().filter(|it| matches!(it, Address::Story { .. })).map(|it| it.to_string());
     html! {
         <header class="top framed" key="top">
-            if let Some(title) = scene.and_then(ViewModel::title) { <h1>{ words::story_title(title) }</h1> }
+            if let Some(title) = scene.and_then(ViewModel::title) {
+                <h1>{ words::story_title(title) }</h1>
+            }
             { scene.map(|scene| badge(EngineText::of(page.engine), &scene.bugs)) }
-            <a class="brand" href={browser::full_address(hash)} target="_blank" title={words::FULL_PAGE.spoken()}>{ mark() }{ words::NAME }{ " ↗" }</a>
+            <a
+                class="brand"
+                href={browser::full_address(hash)}
+                target="_blank"
+                title={words::FULL_PAGE.spoken()}
+            >
+                { mark() }
+                { words::NAME }
+                { " ↗" }
+            </a>
         </header>
     }
 }
@@ -189,7 +200,10 @@ pub(crate) fn of_frame(page: &Page) -> Html {
 fn badge(engine: &EngineText, bugs: &[String]) -> Html {
     html! {
         if !bugs.is_empty() {
-            <span class="bug" title={words::bug_title(engine)}>{ words::INJECTED_BUG }<code>{ words::COLON }{ words::list(bugs) }</code></span>
+            <span class="bug" title={words::bug_title(engine)}>
+                { words::INJECTED_BUG }
+                <code>{ words::COLON }{ words::list(bugs) }</code>
+            </span>
         }
     }
 }
@@ -235,7 +249,11 @@ fn cluster_menu(actions: &Actions, props: &Props, has_peers: bool) -> Html {
     items.extend([
         item("", words::CUSTOM, Some(card(|| Card::NewCluster))),
         heading(words::THIS_RUN),
-        html! { if has_peers { { item("", words::play::ADD_SERVER, if_open(actions.starting(Task::AddServer))) } } },
+        html! {
+            if has_peers {
+                { item("", words::play::ADD_SERVER, if_open(actions.starting(Task::AddServer))) }
+            }
+        },
         item("", words::TO_BRANCHES, if_open(card(|| Card::Branches))),
         item("", words::EDIT, if_open(card(|| Card::Editor))),
         item("", words::SAVE, if_open(actions.clicking(Actions::save))),
@@ -282,6 +300,13 @@ fn next_language(actions: &Actions) -> Html {
     let Some((tag, name)) = language::next() else { return Html::default() };
     let (title, lang) = (words::to_language(&name), tag.clone());
     html! {
-        <button class="plain language" {lang} {title} onclick={actions.clicking(move |actions| language::choose(actions, tag.clone()))}>{ name }</button>
+        <button
+            class="plain language"
+            {lang}
+            {title}
+            onclick={actions.clicking(move |actions| language::choose(actions, tag.clone()))}
+        >
+            { name }
+        </button>
     }
 }

@@ -15,7 +15,9 @@ pub(crate) fn watches(engine: &EngineText, clients: &ClientsView) -> Html {
         return html! {};
     }
     html! {
-        <ul class="watches" tabindex="0" aria-label={engine.watches.spoken()}>{ for watchers().map(|one| watch(engine, one)) }</ul>
+        <ul class="watches" tabindex="0" aria-label={engine.watches.spoken()}>
+            { for watchers().map(|one| watch(engine, one)) }
+        </ul>
     }
 }
 
@@ -30,8 +32,12 @@ fn watch(engine: &EngineText, watcher: &WatcherView) -> Html {
     let skipped = watcher.latest.len().saturating_sub(LINES);
     html! {
         <li key={watcher.watcher}>
-            <p><b>{ (engine.watch)(&watcher.command) }</b>{ " " }<span class={kind}>{ state }</span>
-                <span class="quiet">{ " · " }{ words::events(watcher.events) }</span></p>
+            <p>
+                <b>{ (engine.watch)(&watcher.command) }</b>
+                { " " }
+                <span class={kind}>{ state }</span>
+                <span class="quiet">{ " · " }{ words::events(watcher.events) }</span>
+            </p>
             { for watcher.latest.iter().skip(skipped).map(|event| html! { <pre>{ event.trim_end().replace('\n', "  ") }</pre> }) }
         </li>
     }

@@ -59,12 +59,23 @@ fn Branch(props: &BranchProps) -> Html {
             <span class="choices">
                 if *is_asked {
                     <b role="status">{ words::BRANCH_SURE.html() }</b>
-                    <button onclick={act(BranchAct::Delete)}>{ words::BRANCH_DELETE.html() }</button>
+                    <button onclick={act(BranchAct::Delete)}>
+                        { words::BRANCH_DELETE.html() }
+                    </button>
                     <button onclick={ask(false)}>{ words::BRANCH_KEEP.html() }</button>
                 } else {
-                    <button disabled={*is_on} onclick={actions.clicking(move |actions| compare(actions, id))}>{ words::over_time::COMPARE.html() }</button>
-                    <button disabled={*is_on} onclick={act(BranchAct::Open)}>{ words::BRANCH_OPEN.html() }</button>
-                    <button disabled={*is_on} onclick={ask(true)}>{ words::BRANCH_DELETE.html() }</button>
+                    <button
+                        disabled={*is_on}
+                        onclick={actions.clicking(move |actions| compare(actions, id))}
+                    >
+                        { words::over_time::COMPARE.html() }
+                    </button>
+                    <button disabled={*is_on} onclick={act(BranchAct::Open)}>
+                        { words::BRANCH_OPEN.html() }
+                    </button>
+                    <button disabled={*is_on} onclick={ask(true)}>
+                        { words::BRANCH_DELETE.html() }
+                    </button>
                 }
             </span>
         </li>
@@ -97,5 +108,12 @@ fn BranchName(props: &NameProps) -> Html {
         let act = BranchAct::Rename(input.value());
         actions.try_to(move |request| Command::Branch { id: request, branch: id, act });
     });
-    html! { <input value={props.name.clone()} onchange={rename} maxlength="60" aria-label={words::BRANCH_NAME.spoken()} /> }
+    html! {
+        <input
+            value={props.name.clone()}
+            onchange={rename}
+            maxlength="60"
+            aria-label={words::BRANCH_NAME.spoken()}
+        />
+    }
 }

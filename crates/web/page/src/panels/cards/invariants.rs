@@ -84,7 +84,10 @@ pub(crate) fn list(actions: &Actions, engine: &EngineText, scene: &ViewModel) ->
             <p>{ words::PROMISES_TEXT.html() }</p>
             { violations(actions, engine, scene) }
             if !expectations.is_empty() {
-                <section class="expectations"><h3>{ words::EXPECTATIONS.html() }</h3><ul>{ for expectations.iter().map(|one| expectation(actions, one)) }</ul></section>
+                <section class="expectations">
+                    <h3>{ words::EXPECTATIONS.html() }</h3>
+                    <ul>{ for expectations.iter().map(|one| expectation(actions, one)) }</ul>
+                </section>
             }
             { for words::PROMISE_GROUPS.iter().filter_map(|(group, title)| {
                 let rows: Vec<Html> = promises.iter().filter_map(|one| row(Some(*group), one)).collect();
@@ -107,8 +110,13 @@ fn row(group: Option<InvariantGroup>, promise: &InvariantView) -> Option<Html> {
     };
     Some(html! {
         <li key={info.id} data-kind={kind} title={info.name}>
-            <b class={kind}>{ mark }</b><span class="id">{ words::invariant(info) }</span>
-            <span>{ with_code(info.says.spoken()) }{ " " }<span class="quiet">{ with_code(&note) }</span></span>
+            <b class={kind}>{ mark }</b>
+            <span class="id">{ words::invariant(info) }</span>
+            <span>
+                { with_code(info.says.spoken()) }
+                { " " }
+                <span class="quiet">{ with_code(&note) }</span>
+            </span>
         </li>
     })
 }
@@ -123,8 +131,14 @@ fn expectation(actions: &Actions, expectation: &ExpectationView) -> Html {
     html! {
         <li data-kind={kind}>
             <b class={kind}>{ mark }</b>
-            <span>{ &expectation.text }{ " " }<span class="quiet">{ expectation.detail.to_string() }</span></span>
-            if expectation.ok == Some(false) { <span class="choices">{ search::choices(actions, &fate) }</span> }
+            <span>
+                { &expectation.text }
+                { " " }
+                <span class="quiet">{ expectation.detail.to_string() }</span>
+            </span>
+            if expectation.ok == Some(false) {
+                <span class="choices">{ search::choices(actions, &fate) }</span>
+            }
         </li>
     }
 }
@@ -142,16 +156,27 @@ fn violation(actions: &Actions, engine: &EngineText, violation: &Violation, time
     html! {
         <li>
             <p>
-                <b class="broken">{ format!("✗ {}", words::invariant(info)) }</b>{ " " }{ with_code(info.says.spoken()) }{ " " }
-                if times > 1 { <span class="quiet">{ words::broken_first(times) }</span> }
+                <b class="broken">{ format!("✗ {}", words::invariant(info)) }</b>
+                { " " }
+                { with_code(info.says.spoken()) }
+                { " " }
+                if times > 1 {
+                    <span class="quiet">{ words::broken_first(times) }</span>
+                }
             </p>
             <p class="fatal">{ violation.detail.html() }</p>
-            <p class="tag">{ format!("{} · {} · {}", time(violation.virtual_ns), words::event(event), words::list(&violation.nodes)) }</p>
-            if let Some(involved) = words::evidence(engine, violation) { <p class="tag">{ involved }</p> }
+            <p class="tag">
+                { format!("{} · {} · {}", time(violation.virtual_ns), words::event(event), words::list(&violation.nodes)) }
+            </p>
+            if let Some(involved) = words::evidence(engine, violation) {
+                <p class="tag">{ involved }</p>
+            }
             { for violation.records.iter().map(|record| html! {
                 <p class="tag">{ slotted(&words::wrote(record.node, record.length), place(actions, record.node, &record.file, record.offset)) }</p>
             }) }
-            <div class="choices">
+            <div
+                class="choices"
+            >
                 <button onclick={look}>{ words::LOOK_BEFORE.html() }</button>
                 { search::choices(actions, &Failure::Broken(violation.invariant)) }
             </div>

@@ -25,9 +25,15 @@ use sessions::List;
 pub(crate) fn over(actions: &Actions, page: &Page) -> Html {
     html! {
         <>
-            if let Some(card) = &page.card { { opened(actions, page, card) } }
-            if let Worker::Stopped { message, link } = &page.worker { { stopped(message, link.as_deref(), page.is_embedded) } }
-            if page.worker == Worker::OutOfMemory { { out_of_memory(page.is_embedded) } }
+            if let Some(card) = &page.card {
+                { opened(actions, page, card) }
+            }
+            if let Worker::Stopped { message, link } = &page.worker {
+                { stopped(message, link.as_deref(), page.is_embedded) }
+            }
+            if page.worker == Worker::OutOfMemory {
+                { out_of_memory(page.is_embedded) }
+            }
         </>
     }
 }
@@ -54,8 +60,12 @@ fn opened(actions: &Actions, page: &Page, card: &Card) -> Html {
         Card::NewCluster => (words::NEW_CLUSTER, "fresh-card", html! { <Fresh /> }),
         Card::Editor => {
             let editor = html! {
-                <Editor draft={page.draft.clone()} has_run={page.scene.is_some()} verbs={page.verbs.clone()}
-                    servers={page.servers.clone()} />
+                <Editor
+                    draft={page.draft.clone()}
+                    has_run={page.scene.is_some()}
+                    verbs={page.verbs.clone()}
+                    servers={page.servers.clone()}
+                />
             };
             (words::AS_TEXT, "editor-card", editor)
         }
@@ -100,11 +110,22 @@ fn Frame(props: &FrameProps) -> Html {
     }
     html! {
         <div class="veil">
-            <div class={classes!("card", props.class)} ref={card} role="dialog" aria-modal="true" aria-label={props.title.spoken()} tabindex="-1">
+            <div
+                class={classes!("card", props.class)}
+                ref={card}
+                role="dialog"
+                aria-modal="true"
+                aria-label={props.title.spoken()}
+                tabindex="-1"
+            >
                 <h2>{ props.title.html() }</h2>
                 { props.children.clone() }
                 if props.can_close {
-                    <div class="card-foot"><button onclick={actions.dispatching(|_| PageEvent::Close)}>{ words::CLOSE.html() }</button></div>
+                    <div class="card-foot">
+                        <button onclick={actions.dispatching(|_| PageEvent::Close)}>
+                            { words::CLOSE.html() }
+                        </button>
+                    </div>
                 }
             </div>
         </div>
@@ -149,9 +170,16 @@ fn ways_on(is_embedded: bool) -> Html {
     html! {
         <div class="card-foot">
             if !is_embedded {
-                <button onclick={|_| crate::actions::sessions::show_after_stop()}>{ words::OTHER_SESSIONS.html() }</button>
+                <button onclick={|_| crate::actions::sessions::show_after_stop()}>
+                    { words::OTHER_SESSIONS.html() }
+                </button>
             }
-            <button class="strong" onclick={|_| browser::reload()}>{ words::RELOAD.html() }</button>
+            <button
+                class="strong"
+                onclick={|_| browser::reload()}
+            >
+                { words::RELOAD.html() }
+            </button>
         </div>
     }
 }

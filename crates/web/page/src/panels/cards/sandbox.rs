@@ -30,7 +30,9 @@ pub(super) fn Storage() -> Html {
                 <div class="state">
                     { array(&ents, added) }
                     { within("p", "tag", words::sandbox_facts(&ents, sandbox.snapshot())) }
-                    <div role="status" class="outcome">{ last.as_ref().map(|(name, call)| outcome(name, call)) }</div>
+                    <div role="status" class="outcome">
+                        { last.as_ref().map(|(name, call)| outcome(name, call)) }
+                    </div>
                 </div>
                 <div class="methods">
                     { for words::METHODS.into_iter().map(|method| form(&state, method)) }
@@ -88,7 +90,12 @@ fn form(state: &State, (method, name, parameters): Signature) -> Html {
         ))
     };
     let hint = (method == Method::Entries).then(|| within("span", "tag", words::ENTRY_SIZE));
-    html! { <form aria-label={name} onsubmit={call}>{ within("button", "mono", name) }{ for parameters.iter().map(field).chain(hint) }</form> }
+    html! {
+        <form aria-label={name} onsubmit={call}>
+            { within("button", "mono", name) }
+            { for parameters.iter().map(field).chain(hint) }
+        </form>
+    }
 }
 
 /// Reads a form's fields, which the browser has validated. Missing fields are 0.

@@ -41,9 +41,14 @@ pub(crate) fn List(props: &Props) -> Html {
         <>
             <p>{ words::SESSIONS_TEXT.html() }</p>
             if props.in_memory {
-                <div class="unstored"><p>{ words::NOT_STORED.html() }</p><button class="strong" onclick={keep}>{ words::KEEP_IT.html() }</button></div>
+                <div class="unstored">
+                    <p>{ words::NOT_STORED.html() }</p>
+                    <button class="strong" onclick={keep}>{ words::KEEP_IT.html() }</button>
+                </div>
             }
-            <ul class="branches">
+            <ul
+                class="branches"
+            >
                 { for list.iter().map(|one| row(&actions, one, *doomed == Some(one.entry.id()))) }
             </ul>
             <div class="choices">
@@ -71,13 +76,28 @@ fn row(actions: &Actions, one: &StoredSession, is_doomed: bool) -> Html {
     let said =
         if is_doomed { words::doomed(one) } else { words::session(one, js_sys::Date::now()) };
     html! {
-        <li key={format!("{} {}", id.number, id.created_ms)} data-on={(one.place == SessionLocation::Here).to_string()} data-doomed={is_doomed.to_string()} aria-label={words::name(&one.entry)}>
+        <li
+            key={format!("{} {}", id.number, id.created_ms)}
+            data-on={(one.place == SessionLocation::Here).to_string()}
+            data-doomed={is_doomed.to_string()}
+            aria-label={words::name(&one.entry)}
+        >
             <Name {id} name={one.entry.name.clone()} />
             <span class="tag" aria-live="assertive">{ said }</span>
             <span class="choices">
-                <button disabled={one.place == SessionLocation::Here && !is_doomed} onclick={act(first)}>{ word.html() }</button>
+                <button
+                    disabled={one.place == SessionLocation::Here && !is_doomed}
+                    onclick={act(first)}
+                >
+                    { word.html() }
+                </button>
                 <button onclick={act(SessionAct::Save)}>{ words::SESSION_SAVE.html() }</button>
-                <button disabled={one.place == SessionLocation::OtherTab} onclick={actions.dispatching(move |_| PageEvent::Doom(doomed))}>{ last.html() }</button>
+                <button
+                    disabled={one.place == SessionLocation::OtherTab}
+                    onclick={actions.dispatching(move |_| PageEvent::Doom(doomed))}
+                >
+                    { last.html() }
+                </button>
             </span>
         </li>
     }
@@ -100,7 +120,12 @@ fn Name(NameProps { id, name }: &NameProps) -> Html {
         do_with(&actions, id, SessionAct::Rename(input.value()));
     });
     html! {
-        <input value={name} placeholder={words::unnamed(id.number)} onchange={rename} maxlength="60"
-            aria-label={words::SESSION_NAME.spoken()} />
+        <input
+            value={name}
+            placeholder={words::unnamed(id.number)}
+            onchange={rename}
+            maxlength="60"
+            aria-label={words::SESSION_NAME.spoken()}
+        />
     }
 }

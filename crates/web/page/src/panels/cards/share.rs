@@ -29,13 +29,22 @@ pub(super) fn share(actions: &Actions, share: &Share) -> Html {
     let inside = match share {
         Share::Asked(_) => html! { <p role="status">{ words::SHARE_WAIT.html() }</p> },
         Share::Refused(why) => {
-            html! { <><p>{ words::SHARE_REFUSED.html() }</p><pre>{ why }</pre></> }
+            html! {
+                <>
+                    <p>{ words::SHARE_REFUSED.html() }</p>
+                    <pre>{ why }</pre>
+                </>
+            }
         }
         Share::Made { hash, with_original, copied, run } => html! {
             <>
                 <p>{ words::SHARE_TEXT.html() }</p>
-                <Shared hash={hash.clone()} with_original={with_original.clone()} copied={*copied}
-                    report={RunReport::of(run)} />
+                <Shared
+                    hash={hash.clone()}
+                    with_original={with_original.clone()}
+                    copied={*copied}
+                    report={RunReport::of(run)}
+                />
             </>
         },
     };
@@ -47,7 +56,9 @@ pub(super) fn share(actions: &Actions, share: &Share) -> Html {
         <>
             { inside }
             <p>{ words::SAVE_TEXT.html() }</p>
-            <div class="choices"><button onclick={save}>{ words::SAVE.html() }</button></div>
+            <div class="choices">
+                <button onclick={save}>{ words::SAVE.html() }</button>
+            </div>
         </>
     }
 }
@@ -144,17 +155,33 @@ fn Shared(props: &Props) -> Html {
     let choice = |(one, word): (Form, Text)| {
         let chosen = form.clone();
         let choose = Callback::from(move |_| chosen.set(one));
-        html! { <button class="plain" aria-pressed={(*form == one).to_string()} onclick={choose}>{ word.html() }</button> }
+        html! {
+            <button class="plain" aria-pressed={(*form == one).to_string()} onclick={choose}>
+                { word.html() }
+            </button>
+        }
     };
     html! {
         <>
-            if is_link(&props.hash) { { caption(&actions, props, &link) } }
-            <div class="sides" role="group" aria-label={words::SHARE_TITLE.spoken()}>{ for Form::ALL.into_iter().filter(|(one, _)| *one != Form::Issue || is_link(&props.hash)).map(choice) }</div>
+            if is_link(&props.hash) {
+                { caption(&actions, props, &link) }
+            }
+            <div
+                class="sides"
+                role="group"
+                aria-label={words::SHARE_TITLE.spoken()}
+            >
+                { for Form::ALL.into_iter().filter(|(one, _)| *one != Form::Issue || is_link(&props.hash)).map(choice) }
+            </div>
             <div class="link-box">
                 { shown(*form, text) }
-                <button class="strong" onclick={copy.reform(drop)}>{ if is_copied { words::COPIED.html() } else { words::COPY.html() } }</button>
+                <button class="strong" onclick={copy.reform(drop)}>
+                    { if is_copied { words::COPIED.html() } else { words::COPY.html() } }
+                </button>
             </div>
-            if props.copied == Some(false) { <p role="status">{ words::SHARE_BY_HAND.html() }</p> }
+            if props.copied == Some(false) {
+                <p role="status">{ words::SHARE_BY_HAND.html() }</p>
+            }
         </>
     }
 }
@@ -180,7 +207,12 @@ fn caption(actions: &Actions, props: &Props, link: &UseStateHandle<(String, Stri
         });
     });
     let field = |label: Text, text: &String, prose_max: usize| {
-        html! { <label>{ label.html() }<Field {label} text={text.clone()} {prose_max} /></label> }
+        html! {
+            <label>
+                { label.html() }
+                <Field {label} text={text.clone()} {prose_max} />
+            </label>
+        }
     };
     html! {
         <div class="caption" {oninput}>
@@ -211,7 +243,15 @@ fn typed(field: &Element) -> Option<(Caption, bool)> {
 fn shown(form: Form, text: Option<String>) -> Html {
     let text = text.unwrap_or_default();
     if form == Form::Issue {
-        html! { <textarea class="mono" rows="12" readonly=true aria-label={words::ISSUE.spoken()} value={text} /> }
+        html! {
+            <textarea
+                class="mono"
+                rows="12"
+                readonly=true
+                aria-label={words::ISSUE.spoken()}
+                value={text}
+            />
+        }
     } else {
         html! { <input readonly=true aria-label={words::LINK.spoken()} value={text} /> }
     }

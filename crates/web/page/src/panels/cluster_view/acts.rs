@@ -17,7 +17,9 @@ pub(super) fn heal(actions: &Actions, ring: &Ring, controls: &Controls) -> Html 
     let button = action_button(actions, controls.possible, Action::Heal, "", words::HEAL_PARTITION);
     html! {
         if let Some(at) = ring.on_wall() {
-            <Placed class="heal" label={words::PARTITION.to_string()} at={ring.share(at)}>{ button }</Placed>
+            <Placed class="heal" label={words::PARTITION.to_string()} at={ring.share(at)}>
+                { button }
+            </Placed>
         }
     }
 }
@@ -32,7 +34,11 @@ pub(super) fn target(ring: &Ring, node: Node) -> Html {
 pub(super) fn tip(actions: &Actions, ring: &Ring, node: Node, command: &str) -> Html {
     let (label, onclick) =
         (words::click_to(command), actions.clicking(move |actions| story::clicked(actions, node)));
-    html! { <Placed class="tip" label={node.to_string()} at={ring.share(ring.tip(node))}><button class="strong" {onclick}>{ label }</button></Placed> }
+    html! {
+        <Placed class="tip" label={node.to_string()} at={ring.share(ring.tip(node))}>
+            <button class="strong" {onclick}>{ label }</button>
+        </Placed>
+    }
 }
 
 #[derive(Properties, PartialEq)]
@@ -61,5 +67,15 @@ pub(super) fn Placed(props: &Props) -> Html {
             browser::set_style(&element, "--y", &format!("{:.1}%", at.y * 100.0));
         }
     });
-    html! { <div ref={element} class={props.class.clone()} tabindex={props.takes_focus.then_some("-1")} role="group" aria-label={props.label.clone()}>{ props.children.clone() }</div> }
+    html! {
+        <div
+            ref={element}
+            class={props.class.clone()}
+            tabindex={props.takes_focus.then_some("-1")}
+            role="group"
+            aria-label={props.label.clone()}
+        >
+            { props.children.clone() }
+        </div>
+    }
 }

@@ -19,8 +19,18 @@ const FONT_MIN: f64 = 13.0;
 pub(super) fn pill(text: &str, color: Option<Color>, (x, y): (f64, f64), font: f64) -> Html {
     let (width, height) = (pill_width(text, font), font * 1.4);
     html! {
-        <g class={classes!("value", color.map(hue))} data-name={Reference::Value(text).id()} transform={format!("translate({} {})", px(x), px(y))}>
-            <rect x={px(-width / 2.0)} y={px(-height / 2.0)} width={px(width)} height={px(height)} rx={px(height / 2.0)} />
+        <g
+            class={classes!("value", color.map(hue))}
+            data-name={Reference::Value(text).id()}
+            transform={format!("translate({} {})", px(x), px(y))}
+        >
+            <rect
+                x={px(-width / 2.0)}
+                y={px(-height / 2.0)}
+                width={px(width)}
+                height={px(height)}
+                rx={px(height / 2.0)}
+            />
             <text font-size={px(font)}>{ text }</text>
         </g>
     }
@@ -37,9 +47,15 @@ pub(super) fn cards(ring: &Ring, annotations: &Annotations, writes: &[WriteView]
             view.node.and_then(|node| ring.way(Party::Client(view.client), Party::Server(node)));
         let link = link
             .map(|(from, to)| format!("M{} {}L{} {}", px(from.x), px(from.y), px(to.x), px(to.y)));
-        Some(
-            html! { <g key={format!("{:?}", view.client)} class={view.is_disconnected.then_some("disconnected")}><path class="link" d={link} />{ card(view, area, writes) }</g> },
-        )
+        Some(html! {
+            <g
+                key={format!("{:?}", view.client)}
+                class={view.is_disconnected.then_some("disconnected")}
+            >
+                <path class="link" d={link} />
+                { card(view, area, writes) }
+            </g>
+        })
     };
     html! { <g>{ for annotations.clients.iter().filter_map(draw) }</g> }
 }
@@ -62,13 +78,27 @@ fn card(view: &ClientView, area: Area, writes: &[WriteView]) -> Html {
     };
     let [left, top] = [-width / 2.0, -height / 2.0].map(px);
     html! {
-        <g class="client-card" data-name="client" font-size={px(font)} data-server={view.node.map(|node| node.to_string())}
-            transform={format!("translate({} {})", px(area.middle.x), px(area.middle.y))}>
-            <rect class="sheet" x={left.clone()} y={top.clone()} width={px(width)} height={px(height)} rx="8" />
+        <g
+            class="client-card"
+            data-name="client"
+            font-size={px(font)}
+            data-server={view.node.map(|node| node.to_string())}
+            transform={format!("translate({} {})", px(area.middle.x), px(area.middle.y))}
+        >
+            <rect
+                class="sheet"
+                x={left.clone()}
+                y={top.clone()}
+                width={px(width)}
+                height={px(height)}
+                rx="8"
+            />
             if is_tiny {
                 <title>{ view.label.to_string() }</title>
             } else {
-                <text class="who" y={px(2.0 - line)}>{ words::shortened(&words::client(view), 12) }</text>
+                <text class="who" y={px(2.0 - line)}>
+                    { words::shortened(&words::client(view), 12) }
+                </text>
                 if view.requests > 1 {
                     <text>{ words::requests(view.requests) }</text>
                 } else {
@@ -76,7 +106,9 @@ fn card(view: &ClientView, area: Area, writes: &[WriteView]) -> Html {
                 }
             }
             <g {class}>
-                <path d={format!("M{left} {}h{}v{}q0 8-8 8h{}q-8 0-8-8z", px(reply_y - line / 2.0), px(width), px(line - 8.0), px(16.0 - width))} />
+                <path
+                    d={format!("M{left} {}h{}v{}q0 8-8 8h{}q-8 0-8-8z", px(reply_y - line / 2.0), px(width), px(line - 8.0), px(16.0 - width))}
+                />
                 if let Reply::Read(Some(value)) = &view.reply {
                     { pill(&short_value(&value.text), value.color, (0.0, reply_y), FONT_MIN) }
                 } else {
@@ -101,7 +133,12 @@ fn request(label: &Label, color: Option<Color>, width: f64, font: f64) -> Html {
     let value_width = pill_width(&value, size);
     let key = format!("{}=", fitted(key, width - value_width - font));
     let edge = (ems(&key) * font - value_width) / 2.0;
-    html! { <><text class="key" x={px(edge)}>{ key }</text>{ pill(&value, color, (edge + 1.0 + value_width / 2.0, 0.0), size) }</> }
+    html! {
+        <>
+            <text class="key" x={px(edge)}>{ key }</text>
+            { pill(&value, color, (edge + 1.0 + value_width / 2.0, 0.0), size) }
+        </>
+    }
 }
 
 pub(super) fn tallies(
@@ -115,12 +152,22 @@ pub(super) fn tallies(
         let refused = tally.votes.iter().filter(|(_, vote)| *vote == Some(false)).count();
         let corner = area.corner();
         Some(html! {
-            <g key={tally.candidate.0} class={classes!("tally", part(tally).class(), tally.is_pre_vote.then_some("pre"))}
-                transform={format!("translate({} {})", px(corner.x), px(corner.y))}>
-                if has_votes { { for (0..).zip(&tally.votes).map(|(at, (voter, vote))| one_vote(at, &voter.to_string(), *vote)) } }
-                <text class="sum" y={px(area.extent.height - 8.0)}>
+            <g
+                key={tally.candidate.0}
+                class={classes!("tally", part(tally).class(), tally.is_pre_vote.then_some("pre"))}
+                transform={format!("translate({} {})", px(corner.x), px(corner.y))}
+            >
+                if has_votes {
+                    { for (0..).zip(&tally.votes).map(|(at, (voter, vote))| one_vote(at, &voter.to_string(), *vote)) }
+                }
+                <text
+                    class="sum"
+                    y={px(area.extent.height - 8.0)}
+                >
                     { words::tally(tally) }
-                    if !has_votes && refused > 0 { <tspan class="no">{ format!(" ✕{refused}") }</tspan> }
+                    if !has_votes && refused > 0 {
+                        <tspan class="no">{ format!(" ✕{refused}") }</tspan>
+                    }
                 </text>
             </g>
         })
@@ -137,7 +184,9 @@ fn one_vote(at: u32, voter: &str, vote: Option<bool>) -> Html {
     html! {
         <g {class} transform={format!("translate({} 0)", VOTE.width * f64::from(at))}>
             <rect width={px(VOTE.width - 4.0)} height={px(VOTE.height)} rx="5" />
-            <text x={px(VOTE.width / 2.0 - 2.0)} y={px(VOTE.height / 2.0)}>{ format!("{sign}{voter}") }</text>
+            <text x={px(VOTE.width / 2.0 - 2.0)} y={px(VOTE.height / 2.0)}>
+                { format!("{sign}{voter}") }
+            </text>
         </g>
     }
 }

@@ -83,9 +83,17 @@ fn under_card(card: Area, guest: &ExternalClient) -> Html {
         f64::from(u32::try_from(1_000 * left.min(whole) / whole.max(1)).unwrap_or(0)) / 1_000.0;
     let corner = card.corner();
     html! {
-        <g class={classes!("guest", guest.is_gone.then_some("gone"))} transform={format!("translate({:.1} {:.1})", corner.x, corner.y)}>
-            if guest.is_gone { <rect class="over" width={px(width)} height={px(height)} rx="8" /> }
-            <path class="left" d={format!("M8 {}h{}", px(height), px((width - 16.0) * share))} />
+        <g
+            class={classes!("guest", guest.is_gone.then_some("gone"))}
+            transform={format!("translate({:.1} {:.1})", corner.x, corner.y)}
+        >
+            if guest.is_gone {
+                <rect class="over" width={px(width)} height={px(height)} rx="8" />
+            }
+            <path
+                class="left"
+                d={format!("M8 {}h{}", px(height), px((width - 16.0) * share))}
+            />
             { lines("label", Point { x: 2.0, y: height + 13.0 }, &guest.holds) }
         </g>
     }
@@ -128,8 +136,14 @@ fn tag(ring: &Ring, at: Point, guest: &ExternalClient, runs_right: bool) -> Html
     let server = guest.server.and_then(|node| ring.rim(node.index(), at));
     let (class, x) = if runs_right { ("label", -30.0) } else { ("label end", 30.0) };
     html! {
-        <g class={if guest.is_gone { "client guest gone" } else { "client guest" }} transform={format!("translate({:.1} {:.1})", at.x, at.y)}>
-            <path class="line" d={server.map(|server| format!("M0 0L{:.1} {:.1}", server.x - at.x, server.y - at.y))} />
+        <g
+            class={if guest.is_gone { "client guest gone" } else { "client guest" }}
+            transform={format!("translate({:.1} {:.1})", at.x, at.y)}
+        >
+            <path
+                class="line"
+                d={server.map(|server| format!("M0 0L{:.1} {:.1}", server.x - at.x, server.y - at.y))}
+            />
             <rect x="-30" y="-11" width="60" height="22" rx="4" />
             <path class="left" d={format!("M-28 9h{}", 56 * left.min(whole) / whole.max(1))} />
             <text>{ words::shortened(&guest.name, 10) }</text>

@@ -53,7 +53,15 @@ fn callout(Point { x, y }: Point, side: f64, [name, text]: [Text; 2]) -> String 
 /// Draws lines of text below each other.
 pub(super) fn lines(class: &'static str, at: Point, lines: &[impl AsRef<str>]) -> Html {
     let line = |(number, text): (u32, &str)| {
-        html! { <text {class} x={format!("{:.1}", at.x)} y={format!("{:.1}", at.y + LINE * f64::from(number))}>{ text }</text> }
+        html! {
+            <text
+                {class}
+                x={format!("{:.1}", at.x)}
+                y={format!("{:.1}", at.y + LINE * f64::from(number))}
+            >
+                { text }
+            </text>
+        }
     };
     (0..).zip(lines.iter().map(AsRef::as_ref)).map(line).collect()
 }

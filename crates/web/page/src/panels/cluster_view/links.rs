@@ -27,9 +27,7 @@ pub(super) fn Links(props: &Props) -> Html {
     let servers = props.ring.places.len();
     let pairs = (0..servers).flat_map(|one| (one + 1..servers).map(move |other| (one, other)));
     html! {
-        <g aria-hidden="true">
-            { for pairs.filter_map(|(one, other)| link(props, one, other)) }
-        </g>
+        <g aria-hidden="true">{ for pairs.filter_map(|(one, other)| link(props, one, other)) }</g>
     }
 }
 
@@ -64,7 +62,9 @@ pub(super) fn lossy(ring: &Ring, links: &[(Node, Node)]) -> Html {
         Some(html! {
             <g class="lossy">
                 <line x1={px(from.x)} y1={px(from.y)} x2={px(to.x)} y2={px(to.y)} />
-                if at == 0 { <text x={px(middle.x)} y={px(middle.y)}>{ words::appends_lost() }</text> }
+                if at == 0 {
+                    <text x={px(middle.x)} y={px(middle.y)}>{ words::appends_lost() }</text>
+                }
             </g>
         })
     };
@@ -75,8 +75,17 @@ fn link(props: &Props, one: usize, other: usize) -> Option<Html> {
     let (from, to) = props.ring.lane(one, other)?;
     let is_drawn = props.ring.places.len() <= MESH_MAX
         && hear_each_other(&props.groups, Node::at(one), Node::at(other));
-    is_drawn.then(|| html! {
-        <line key={format!("{one}-{other}")} class="link" x1={px(from.x)} y1={px(from.y)} x2={px(to.x)} y2={px(to.y)} />
+    is_drawn.then(|| {
+        html! {
+            <line
+                key={format!("{one}-{other}")}
+                class="link"
+                x1={px(from.x)}
+                y1={px(from.y)}
+                x2={px(to.x)}
+                y2={px(to.y)}
+            />
+        }
     })
 }
 

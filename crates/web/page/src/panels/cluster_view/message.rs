@@ -66,9 +66,12 @@ pub(super) fn in_flight(
             }
             Some(Label::Other(_)) | None => None,
         };
-        Some(
-            html! { <g key={card.hop.id} class={classes!("in-flight", color(card.hop.class))}><path d={arrow_path(line)} />{ value }</g> },
-        )
+        Some(html! {
+            <g key={card.hop.id} class={classes!("in-flight", color(card.hop.class))}>
+                <path d={arrow_path(line)} />
+                { value }
+            </g>
+        })
     };
     let others = flights.iter().filter(|card| selected.map(ends) != Some(ends(card)));
     html! { <g>{ for others.filter_map(draw) }</g> }
@@ -84,12 +87,31 @@ pub(super) fn card(
 ) -> Html {
     let way = [card.hop.from, card.hop.to].map(words::party).join(" → ");
     html! {
-        <Placed class={classes!("picked", color(card.hop.class))} label={way.clone()} takes_focus={flight.is_some()} at={ring.share(place(ring, flight.is_some()))}>
-            <p aria-live="polite"><b>{ card.headline.html() }</b>{ fields(engine, card, writes) }</p>
-            if flight.is_none() { <cite>{ way.clone() }{ words::name_in_paper(&card.kind).map(|name| format!(" · {name}")) }</cite> }
+        <Placed
+            class={classes!("picked", color(card.hop.class))}
+            label={way.clone()}
+            takes_focus={flight.is_some()}
+            at={ring.share(place(ring, flight.is_some()))}
+        >
+            <p aria-live="polite">
+                <b>{ card.headline.html() }</b>
+                { fields(engine, card, writes) }
+            </p>
+            if flight.is_none() {
+                <cite>
+                    { way.clone() }
+                    { words::name_in_paper(&card.kind).map(|name| format!(" · {name}")) }
+                </cite>
+            }
             { flight.map(|flight| details(actions, engine, flight, &way)) }
-            <button class="plain close" aria-label={words::PUT_DOWN.spoken()} title={words::PUT_DOWN.spoken()}
-                onclick={actions.dispatching(|_| PageEvent::Pick(None))}>{ Icon::Close.draw() }</button>
+            <button
+                class="plain close"
+                aria-label={words::PUT_DOWN.spoken()}
+                title={words::PUT_DOWN.spoken()}
+                onclick={actions.dispatching(|_| PageEvent::Pick(None))}
+            >
+                { Icon::Close.draw() }
+            </button>
         </Placed>
     }
 }
@@ -109,14 +131,23 @@ fn details(actions: &Actions, engine: &EngineText, message: &MessageView, way: &
     };
     html! {
         <>
-            <small title={words::channel(kind).map(Text::spoken)}><code>{ kind }</code>{ format!(" {way}: ") }{ label.html() }{ source(&message.source, DetailLevel::Name) }</small>
+            <small title={words::channel(kind).map(Text::spoken)}>
+                <code>{ kind }</code>
+                { format!(" {way}: ") }
+                { label.html() }
+                { source(&message.source, DetailLevel::Name) }
+            </small>
             if matches!((from, to), (Endpoint::Node(_), Endpoint::Node(_))) {
                 <div>
-                    if !is_held { { act(words::HOLD, "hold") } }
+                    if !is_held {
+                        { act(words::HOLD, "hold") }
+                    }
                     { act(words::DELIVER, "deliver") }
                     // A TCP connection cannot lose or duplicate a single packet.
                     { act(if is_ensemble { words::BREAK } else { words::LOSE }, "lose") }
-                    if !is_ensemble { { act(words::DOUBLE, "duplicate") } }
+                    if !is_ensemble {
+                        { act(words::DOUBLE, "duplicate") }
+                    }
                 </div>
             }
         </>

@@ -138,7 +138,10 @@ pub(crate) fn ClusterDiagram(props: &Props) -> Html {
     let click = staging.and_then(|it| it.click.as_ref());
     let part = |tally: &Tally| scene.node(tally.candidate).map_or(Part::Candidate, Part::of);
     html! {
-        <section class="stage" aria-label={(*purpose != Purpose::Picture).then(|| words::STAGE.spoken())}>
+        <section
+            class="stage"
+            aria-label={(*purpose != Purpose::Picture).then(|| words::STAGE.spoken())}
+        >
             <div ref={place} {class} onclick={clicking(&actions, purpose)}>
                 <svg viewBox={extent.view_box()}>
                     { partition::draw(&ring, scene) }
@@ -150,22 +153,48 @@ pub(crate) fn ClusterDiagram(props: &Props) -> Html {
                     if staging.is_some() {
                         { message::in_flight(&ring, &scene.annotations.flights, card.map(|card| &**card)) }
                     }
-                    if let Some(card) = card { { message::arrow(&ring, card, flight.is_some()) } }
+                    if let Some(card) = card {
+                        { message::arrow(&ring, card, flight.is_some()) }
+                    }
                     { links::votes(&ring, &scene.nodes) }
                     { external_clients::guests(&ring, scene, engine.facts.is_ensemble()) }
-                    if let Some((node, _)) = click { { acts::target(&ring, *node) } }
-                    if has_labels { { labels::callouts(&ring, &scene.nodes) } }
+                    if let Some((node, _)) = click {
+                        { acts::target(&ring, *node) }
+                    }
+                    if has_labels {
+                        { labels::callouts(&ring, &scene.nodes) }
+                    }
                 </svg>
-                <Moving ring={ring.clone()} {scale} clients={scene.clients.clone()}
-                    motion={props.motion.clone().unwrap_or_else(|| (*still).clone())} nodes={scene.nodes.clone()}
-                    tick_ns={scene.tick_ns} idle_pause_ms={props.purpose.idle_pause_ms()}
-                    frame={(scene.event, scene.now_ns, scene.playback)}>
-                    <Servers ring={ring.clone()} {detail} has_terms={has("term") && !(is_cramped && engine.facts.is_ensemble())} nodes={scene.nodes.clone()} annotations={scene.annotations.clone()} selected={*selected} marked={controls.map(|controls| controls.marked.clone()).unwrap_or_default()} />
+                <Moving
+                    ring={ring.clone()}
+                    {scale}
+                    clients={scene.clients.clone()}
+                    motion={props.motion.clone().unwrap_or_else(|| (*still).clone())}
+                    nodes={scene.nodes.clone()}
+                    tick_ns={scene.tick_ns}
+                    idle_pause_ms={props.purpose.idle_pause_ms()}
+                    frame={(scene.event, scene.now_ns, scene.playback)}
+                >
+                    <Servers
+                        ring={ring.clone()}
+                        {detail}
+                        has_terms={has("term") && !(is_cramped && engine.facts.is_ensemble())}
+                        nodes={scene.nodes.clone()}
+                        annotations={scene.annotations.clone()}
+                        selected={*selected}
+                        marked={controls.map(|controls| controls.marked.clone()).unwrap_or_default()}
+                    />
                 </Moving>
             </div>
-            if let Some(controls) = controls { { acts::heal(&actions, &ring, controls) } }
-            if let Some((node, command)) = click { { acts::tip(&actions, &ring, *node, command) } }
-            if let Some(card) = card { { message::card(&actions, engine, &ring, (card, flight), &scene.writes) } }
+            if let Some(controls) = controls {
+                { acts::heal(&actions, &ring, controls) }
+            }
+            if let Some((node, command)) = click {
+                { acts::tip(&actions, &ring, *node, command) }
+            }
+            if let Some(card) = card {
+                { message::card(&actions, engine, &ring, (card, flight), &scene.writes) }
+            }
         </section>
     }
 }

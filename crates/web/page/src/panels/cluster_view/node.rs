@@ -93,11 +93,18 @@ pub(super) fn ServerDisc(props: &Props) -> Html {
     let choose = props.choose.clone();
     let focus = Callback::from(move |_: FocusEvent| choose.emit(node));
     html! {
-        <g class={classes!("node", part.class(), props.standing.is_removed.then_some("removed"), (props.radius < TINY).then_some("tiny"))} role="option" data-name={name.clone()} id={format!("server-{node}")}
-            aria-selected={props.selected.to_string()} tabindex={if props.selected { "0" } else { "-1" }}
+        <g
+            class={classes!("node", part.class(), props.standing.is_removed.then_some("removed"), (props.radius < TINY).then_some("tiny"))}
+            role="option"
+            data-name={name.clone()}
+            id={format!("server-{node}")}
+            aria-selected={props.selected.to_string()}
+            tabindex={if props.selected { "0" } else { "-1" }}
             aria-description={engine.server_label(name, part, term, [commit, applied])}
             transform={format!("translate({:.1} {:.1})", props.place.x, props.place.y)}
-            onclick={click} onfocus={focus}>
+            onclick={click}
+            onfocus={focus}
+        >
             { disc(props) }
             { contents(props) }
             { labels(engine, props) }
@@ -120,20 +127,34 @@ fn disc(props: &Props) -> Html {
     html! {
         <>
             <circle class="halo" r={px(radius + 11.0)} />
-            if props.marked { <circle class="marked" r={px(radius + 15.0)} /> }
-            if standing.part.is_up() && standing.part != Part::Leader { <circle class="track" r={px(radius + 5.0)} /> }
+            if props.marked {
+                <circle class="marked" r={px(radius + 15.0)} />
+            }
+            if standing.part.is_up() && standing.part != Part::Leader {
+                <circle class="track" r={px(radius + 5.0)} />
+            }
             if *radius < TINY {
                 <path class="body" d={role_path(standing.part, radius * 1.12)} />
             } else {
                 <circle class="body" r={px(*radius)} />
             }
             if standing.is_unsynced && *radius >= TINY {
-                <text class="no-fsync" y={px(if props.is_above { radius + 17.0 } else { -radius - 16.0 })}>
-                    <title>{ words::play::NO_FSYNC_TITLE.spoken() }</title>{ words::play::NO_FSYNC.spoken() }
+                <text
+                    class="no-fsync"
+                    y={px(if props.is_above { radius + 17.0 } else { -radius - 16.0 })}
+                >
+                    <title>{ words::play::NO_FSYNC_TITLE.spoken() }</title>
+                    { words::play::NO_FSYNC.spoken() }
                 </text>
             }
             if standing.is_armed {
-                <path class="bolt" d="M4-13-8 2h7l-3 11L8-2H1z" transform={format!("translate({0} -{0})", px(radius * 0.75))}><title>{ words::inside::ARMED.spoken() }</title></path>
+                <path
+                    class="bolt"
+                    d="M4-13-8 2h7l-3 11L8-2H1z"
+                    transform={format!("translate({0} -{0})", px(radius * 0.75))}
+                >
+                    <title>{ words::inside::ARMED.spoken() }</title>
+                </path>
             }
         </>
     }
@@ -146,9 +167,22 @@ fn contents(props: &Props) -> Html {
         return html! { <text class="name" y="0" font-size="10">{ node.0 }</text> };
     }
     let font = (radius * 0.34).clamp(if *radius < 20.0 { 11.0 } else { 13.0 }, 22.0);
-    let glyph = |size: f64, x: f64, y: f64| html! { <path class="glyph" d={role_path(*part, size)} transform={format!("translate({} {})", px(x), px(y))} /> };
+    let glyph = |size: f64, x: f64, y: f64| {
+        html! {
+            <path
+                class="glyph"
+                d={role_path(*part, size)}
+                transform={format!("translate({} {})", px(x), px(y))}
+            />
+        }
+    };
     let Some(key) = key.as_ref().filter(|_| has_state(*part)) else {
-        return html! { <>{ glyph((radius * 0.26).clamp(5.0, 11.0), 0.0, radius * -0.34) }<text class="name" y={px(radius * 0.34)} font-size={px(font)}>{ name }</text></> };
+        return html! {
+            <>
+                { glyph((radius * 0.26).clamp(5.0, 11.0), 0.0, radius * -0.34) }
+                <text class="name" y={px(radius * 0.34)} font-size={px(font)}>{ name }</text>
+            </>
+        };
     };
     let has_key = props.servers <= FEW && *radius >= 40.0;
     let (top, bottom) =
@@ -163,9 +197,17 @@ fn contents(props: &Props) -> Html {
     html! {
         <>
             { glyph(font * 0.34, -font * ems(name) / 2.0 - 1.0, top) }
-            <text class="name after-glyph" x={px(font * 0.42)} y={px(top)} font-size={px(font)}>{ name }</text>
-            if has_key { <text class="key" y={px(radius * -0.04)}>{ words::shortened(key, 12) }</text> }
-            <g class={classes!(value.is_none().then_some("unset"))}>{ pill(&text, value.as_ref().and_then(|value| value.color), (0.0, bottom), size) }</g>
+            <text class="name after-glyph" x={px(font * 0.42)} y={px(top)} font-size={px(font)}>
+                { name }
+            </text>
+            if has_key {
+                <text class="key" y={px(radius * -0.04)}>{ words::shortened(key, 12) }</text>
+            }
+            <g
+                class={classes!(value.is_none().then_some("unset"))}
+            >
+                { pill(&text, value.as_ref().and_then(|value| value.color), (0.0, bottom), size) }
+            </g>
         </>
     }
 }
@@ -195,14 +237,30 @@ fn labels(engine: &EngineText, props: &Props) -> Html {
             if *detail != Detail::Name && term.is_empty() {
                 <text class="under role" y={px(first)}>{ role }</text>
             } else if *detail != Detail::Name {
-                <rect class={tint(standing.term)} data-name={Reference::Term(standing.term).id()} x={px(edge + 3.0)} y={px(first - 9.0)} width={px(term_width)} height="18" rx="4" />
+                <rect
+                    class={tint(standing.term)}
+                    data-name={Reference::Term(standing.term).id()}
+                    x={px(edge + 3.0)}
+                    y={px(first - 9.0)}
+                    width={px(term_width)}
+                    height="18"
+                    rx="4"
+                />
                 <text class="under" y={px(first)}>
                     <tspan class="role" x={px(edge - 2.0)} text-anchor="end">{ role }</tspan>
                     <tspan class="between" x={px(edge)}>{ " · " }</tspan>
                     <tspan class="number" x={px(edge + 3.0 + term_width / 2.0)}>{ term }</tspan>
                 </text>
             }
-            if has_fine { <text class="under fine" x={px(inwards(ems(&standing.fine) * FONT))} y={px(first + 17.0)}>{ &standing.fine }</text> }
+            if has_fine {
+                <text
+                    class="under fine"
+                    x={px(inwards(ems(&standing.fine) * FONT))}
+                    y={px(first + 17.0)}
+                >
+                    { &standing.fine }
+                </text>
+            }
         </g>
     }
 }

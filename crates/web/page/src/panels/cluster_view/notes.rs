@@ -35,7 +35,11 @@ pub(super) fn draw(ring: &Ring, notes: &[(Node, [String; 2])]) -> Html {
         let (_, area) = ring.notes.iter().find(|(own, _)| own == node)?;
         let (corner, size) = (area.corner(), area.extent);
         Some(html! {
-            <g key={node.0} class="server-note" transform={format!("translate({} {})", px(corner.x), px(corner.y))}>
+            <g
+                key={node.0}
+                class="server-note"
+                transform={format!("translate({} {})", px(corner.x), px(corner.y))}
+            >
                 <rect width={px(size.width)} height={px(size.height)} rx="6" />
                 <text x={px(size.width / 2.0)} y="11">{ first }</text>
                 <text x={px(size.width / 2.0)} y="27">{ second }</text>

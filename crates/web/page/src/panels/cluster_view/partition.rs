@@ -76,7 +76,10 @@ pub(super) fn draw(ring: &Ring, scene: &ViewModel) -> Html {
         .filter_map(|(side, area)| Some(label(scene, scene.groups.get(*side)?, *area)));
     html! {
         if !ring.walls.is_empty() {
-            <g><path class="wall" d={ring.walls.iter().map(wall).collect::<String>()} />{ for labels }</g>
+            <g>
+                <path class="wall" d={ring.walls.iter().map(wall).collect::<String>()} />
+                { for labels }
+            </g>
         }
     }
 }
@@ -87,8 +90,14 @@ fn label(scene: &ViewModel, group: &[Node], area: Area) -> Html {
     let has_quorum = voters().filter(is_up).count() > scene.voters.len() / 2;
     let (share, quorum) = words::side(voters().count(), scene.voters.len(), has_quorum);
     html! {
-        <text class={classes!("side", (!has_quorum).then_some("lacking"))} x={px(area.middle.x)} y={px(area.middle.y)}>
-            { share }{ " · " }<tspan>{ quorum.html() }</tspan>
+        <text
+            class={classes!("side", (!has_quorum).then_some("lacking"))}
+            x={px(area.middle.x)}
+            y={px(area.middle.y)}
+        >
+            { share }
+            { " · " }
+            <tspan>{ quorum.html() }</tspan>
         </text>
     }
 }

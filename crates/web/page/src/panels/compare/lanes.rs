@@ -169,7 +169,11 @@ impl Lanes<'_> {
                 html! { <text x={px(x + (width - SPACE) / 2.0)} {y}>{ text.to_owned() }</text> }
             };
             html! {
-                <g class={class.clone()} data-first={first.to_string()} data-last={last.to_string()}>
+                <g
+                    class={class.clone()}
+                    data-first={first.to_string()}
+                    data-last={last.to_string()}
+                >
                     <rect x={px(x)} width={px((width - SPACE).max(1.0))} height="100%" />
                     { upper.map(|text| line(text, if lower.is_some() { "32%" } else { "50%" })) }
                     { lower.map(|text| line(text, if upper.is_some() { "72%" } else { "50%" })) }
@@ -195,7 +199,8 @@ impl Lanes<'_> {
         };
         let inside = html! {
             <g class="reach" data-last={last.to_string()}>
-                <line x2={px(line)} y1="50%" y2="50%" /><rect x={px(end - 3.0)} y="10%" width="3" height="80%" />
+                <line x2={px(line)} y1="50%" y2="50%" />
+                <rect x={px(end - 3.0)} y="10%" width="3" height="80%" />
                 <text x={px(x)} y="50%" text-anchor={anchor}>{ label.to_owned() }</text>
             </g>
         };
@@ -213,9 +218,12 @@ impl Lanes<'_> {
                 <svg {class} role="img" aria-label={label}>
                     if let Some((x, width)) = band {
                         <rect class="band" x={px(x)} width={px((width - SPACE).max(0.0))} />
-                        <rect class="guide" x={px(x - 1.5)} /><rect class="guide" x={px(x + width - 1.5)} />
+                        <rect class="guide" x={px(x - 1.5)} />
+                        <rect class="guide" x={px(x + width - 1.5)} />
                     }
-                    if spoken.is_empty() { <text class="none" y="50%">{ words::NONE.html() }</text> }
+                    if spoken.is_empty() {
+                        <text class="none" y="50%">{ words::NONE.html() }</text>
+                    }
                     { inside }
                 </svg>
             </>

@@ -124,8 +124,11 @@ pub(crate) fn Comparison(props: &Props) -> Html {
     let one = |&(node, part, own): &(Node, Part, &Extents)| {
         let is_selected = props.selected == Some(node);
         html! {
-            <section key={node.0} class={classes!("compared", is_selected.then_some("selected"))}
-                aria-label={node.to_string()}>
+            <section
+                key={node.0}
+                class={classes!("compared", is_selected.then_some("selected"))}
+                aria-label={node.to_string()}
+            >
                 { heading(&actions, engine, (node, part, own), props) }
                 { lanes.draw(node, own) }
             </section>
@@ -134,10 +137,13 @@ pub(crate) fn Comparison(props: &Props) -> Html {
     html! {
         <div class={classes!("comparison", lanes.is_roomy.then_some("roomy"))}>
             <div class="ruler">
-                <span>{ words::axis(is_raft).html() }</span><div ref={ruler}>{ lanes.ruler() }</div>
+                <span>{ words::axis(is_raft).html() }</span>
+                <div ref={ruler}>{ lanes.ruler() }</div>
             </div>
             <>{ for servers.iter().map(one) }</>
-            if hidden > 0 { <p>{ words::hidden(hidden) }</p> }
+            if hidden > 0 {
+                <p>{ words::hidden(hidden) }</p>
+            }
         </div>
     }
 }
@@ -152,12 +158,17 @@ fn heading(
     let difference = words::difference(own, engine.facts.consensus == Consensus::Raft);
     html! {
         <header>
-            <button aria-pressed={is_selected.to_string()} onclick={actions.changing(move || PageEvent::Select(node))}>
+            <button
+                aria-pressed={is_selected.to_string()}
+                onclick={actions.changing(move || PageEvent::Select(node))}
+            >
                 { node.to_string() }
             </button>
             <span class={part.class()}>{ engine.part(part).html() }</span>
             <span>{ props.faults[node.index()].map(|fault| fault.html()) }</span>
-            <b class={if own.conflict.is_some() { "broken" } else { "undecided" }}>{ difference }</b>
+            <b class={if own.conflict.is_some() { "broken" } else { "undecided" }}>
+                { difference }
+            </b>
         </header>
     }
 }

@@ -38,7 +38,17 @@ pub(super) fn draw(element: &Element, scroll: &Callback<Window>) -> Html {
         return tag.into();
     };
     html! {
-        <Scroll key={element.key.as_str()} class="items" label={words::OBJECTS} total={rows.total} first={rows.first}
-            rows={element.children.len()} at={rows.selected} ask={scroll.clone()}>{ Html::from(tag) }</Scroll>
+        <Scroll
+            key={element.key.as_str()}
+            class="items"
+            label={words::OBJECTS}
+            total={rows.total}
+            first={rows.first}
+            rows={element.children.len()}
+            at={rows.selected}
+            ask={scroll.clone()}
+        >
+            { Html::from(tag) }
+        </Scroll>
     }
 }

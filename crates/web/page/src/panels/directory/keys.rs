@@ -26,14 +26,20 @@ pub(super) fn draw(actions: &Actions, directory: &Directory) -> Html {
         <>
             if let Some(why) = &directory.keys_refused {
                 { super::error(why) }
-                if keys.is_none() { { advice("") } }
+                if keys.is_none() {
+                    { advice("") }
+                }
             }
             if let Some(keys) = keys {
-                if let Some(why) = &keys.without_log { { advice(&words::without_log(why)) } }
+                if let Some(why) = &keys.without_log {
+                    { advice(&words::without_log(why)) }
+                }
                 { head(actions, directory, keys) }
                 { table(actions, directory, keys) }
             } else if directory.keys_refused.is_none() {
-                <div class="empty"><p role="status">{ words::READING_KEYS.html() }</p></div>
+                <div class="empty">
+                    <p role="status">{ words::READING_KEYS.html() }</p>
+                </div>
             }
         </>
     }
@@ -60,8 +66,12 @@ fn head(actions: &Actions, directory: &Directory, keys: &Keys) -> Html {
             <p class="keys-head">
                 { counted(&words::at_revision(Some(keys.last_revision)), store.revision) }
                 { how_many(store) }
-                if store.compact_revision > 0 { <span>{ words::compacted(store.compact_revision) }</span> }
-                if let Some(history) = &store.history { { choice(actions, directory.has_numbers, history, keys) } }
+                if store.compact_revision > 0 {
+                    <span>{ words::compacted(store.compact_revision) }</span>
+                }
+                if let Some(history) = &store.history {
+                    { choice(actions, directory.has_numbers, history, keys) }
+                }
             </p>
             <div class="reading-bar">
                 { field(words::BEGINNING_WITH, prefix, "text", beginning) }
@@ -77,8 +87,16 @@ fn choice(actions: &Actions, has_numbers: bool, history: &HistoryView, keys: &Ke
     let choose = Callback::from(move |_| reader.dispatch(ReadingEvent::Numbers(!has_numbers)));
     html! {
         <span class="cutting">
-            if !has_numbers { { steps(history, &asks(actions, keys)) } }
-            <button aria-pressed={has_numbers.to_string()} title={words::AS_NUMBERS_TITLE.spoken()} onclick={choose}>{ words::AS_NUMBERS.html() }</button>
+            if !has_numbers {
+                { steps(history, &asks(actions, keys)) }
+            }
+            <button
+                aria-pressed={has_numbers.to_string()}
+                title={words::AS_NUMBERS_TITLE.spoken()}
+                onclick={choose}
+            >
+                { words::AS_NUMBERS.html() }
+            </button>
         </span>
     }
 }
@@ -102,7 +120,11 @@ fn asks(actions: &Actions, keys: &Keys) -> Asks {
 
 fn table(actions: &Actions, directory: &Directory, keys: &Rc<Keys>) -> Html {
     if keys.store.keys.is_empty() {
-        return html! { <div class="empty"><p>{ words::NO_KEYS_THERE.html() }</p></div> };
+        return html! {
+            <div class="empty">
+                <p>{ words::NO_KEYS_THERE.html() }</p>
+            </div>
+        };
     }
     let whole = |key: &KeyView| {
         let whole = directory.whole_keys.get(&key.key);
@@ -123,7 +145,14 @@ fn table(actions: &Actions, directory: &Directory, keys: &Rc<Keys>) -> Html {
         };
     }
     html! {
-        <Scroll class="keys-list" label={words::KEYS} total={keys.store.total} first={u64::from(keys.first)} rows={shown.len()} ask={asks.rows}>
+        <Scroll
+            class="keys-list"
+            label={words::KEYS}
+            total={keys.store.total}
+            first={u64::from(keys.first)}
+            rows={shown.len()}
+            ask={asks.rows}
+        >
             { rows(&shown, None, &open, true, &toggle) }
         </Scroll>
     }

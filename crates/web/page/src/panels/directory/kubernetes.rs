@@ -19,7 +19,9 @@ use web_protocol::reader::Diagnosis;
 
 /// Draws the Objects or Compare tab, or the decoder's part of the Overview tab.
 pub(super) fn tab(kubernetes: &Rc<Kubernetes>, tab: Tab, object: &str) -> Html {
-    html! { <Screen key={tab as u8} {tab} object={object.to_owned()} kubernetes={kubernetes.clone()} /> }
+    html! {
+        <Screen key={tab as u8} {tab} object={object.to_owned()} kubernetes={kubernetes.clone()} />
+    }
 }
 
 /// Draws the verdict on files that are intact for etcd, or still being checked.
@@ -89,7 +91,14 @@ fn Screen(props: &Props) -> Html {
     });
     let onclick = Callback::from(move |event: MouseEvent| send(&actions, tab, &event, "button"));
     html! {
-        <div class="kubernetes" ref={root} {onclick} {oninput} {onchange} onkeydown={|event| go_along(&event)}>
+        <div
+            class="kubernetes"
+            ref={root}
+            {onclick}
+            {oninput}
+            {onchange}
+            onkeydown={|event| go_along(&event)}
+        >
             { content }
             <p class="toast" role="status">{ kubernetes.copied.html() }</p>
         </div>

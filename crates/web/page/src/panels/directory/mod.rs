@@ -72,7 +72,12 @@ pub(crate) fn ReadingCard(props: &Props) -> Html {
 
 /// Draws a button whose label is hidden on narrow screens.
 fn icon_button(icon: Icon, word: Text, onclick: Callback<MouseEvent>) -> Html {
-    html! { <button class="plain" aria-label={word.spoken()} {onclick}>{ icon.draw() }{ within("span", "word", word) }</button> }
+    html! {
+        <button class="plain" aria-label={word.spoken()} {onclick}>
+            { icon.draw() }
+            { within("span", "word", word) }
+        </button>
+    }
 }
 
 fn close(actions: &Actions) -> Html {
@@ -89,7 +94,11 @@ fn boot(actions: &Actions, class: &'static str) -> Html {
 
 fn rehearse(actions: &Actions, server: Server, class: &'static str) -> Html {
     let open = actions.clicking(|actions| actions.reader().ask(Question::Backup));
-    html! { if server == Server::Etcd { { button(class, words::REHEARSE, open) } } }
+    html! {
+        if server == Server::Etcd {
+            { button(class, words::REHEARSE, open) }
+        }
+    }
 }
 
 fn error(why: &Phrase) -> Html {
@@ -98,7 +107,12 @@ fn error(why: &Phrase) -> Html {
 
 fn waiting(actions: &Actions, title: Text, inside: &Html) -> Html {
     let card = around("div", "reading-card", vec![within("h1", "", title), inside.clone()]);
-    html! { <>{ within("div", "reading-head", close(actions)) }{ within("div", "reading-body", card) }</> }
+    html! {
+        <>
+            { within("div", "reading-head", close(actions)) }
+            { within("div", "reading-body", card) }
+        </>
+    }
 }
 
 fn refused(actions: &Actions, name: &str, why: &Phrase) -> Html {
@@ -110,7 +124,10 @@ fn refused(actions: &Actions, name: &str, why: &Phrase) -> Html {
         .unwrap_or(&why);
     html! {
         <>
-            <p class="fatal" role="alert"><b>{ format!("✖ {name}{}", words::COLON) }</b>{ with_code(why) }</p>
+            <p class="fatal" role="alert">
+                <b>{ format!("✖ {name}{}", words::COLON) }</b>
+                { with_code(why) }
+            </p>
             { choice(actions) }
         </>
     }
@@ -138,7 +155,9 @@ fn several(
     html! {
         <>
             { within("p", "", words::several(name, folders.len())) }
-            <div class="member-list" onclick={overview::follow_link(actions)} aria-live="polite">{ Html::from_iter(choices) }</div>
+            <div class="member-list" onclick={overview::follow_link(actions)} aria-live="polite">
+                { Html::from_iter(choices) }
+            </div>
             { within("div", "choices", boot(actions, "choice")) }
         </>
     }
@@ -181,11 +200,18 @@ fn choice(actions: &Actions) -> Html {
         <>
             <p>{ words::OPEN_TEXT.html() }</p>
             <div class="choices">
-                <label class="choice strong">{ words::OPEN_FILE }
+                <label class="choice strong">
+                    { words::OPEN_FILE }
                     <input type="file" class="only-heard" onchange={chosen(actions)} />
                 </label>
-                <label class="choice">{ words::OPEN_FOLDER }
-                    <input type="file" class="only-heard" webkitdirectory=true onchange={chosen(actions)} />
+                <label class="choice">
+                    { words::OPEN_FOLDER }
+                    <input
+                        type="file"
+                        class="only-heard"
+                        webkitdirectory=true
+                        onchange={chosen(actions)}
+                    />
                 </label>
             </div>
             <p>{ words::SAMPLES_TEXT.html() }</p>
@@ -210,7 +236,12 @@ fn samples(
             }),
         )
     };
-    html! { <div class="choices samples" role="group" aria-label={name}><b>{ name }</b>{ for states.iter().copied().map(sample) }</div> }
+    html! {
+        <div class="choices samples" role="group" aria-label={name}>
+            <b>{ name }</b>
+            { for states.iter().copied().map(sample) }
+        </div>
+    }
 }
 
 fn open(actions: &Actions, directory: &Directory) -> Html {
@@ -247,8 +278,16 @@ fn open(actions: &Actions, directory: &Directory) -> Html {
         <>
             { around("div", "reading-head", head) }
             { secrets(actions, directory) }
-            if let Some(why) = &directory.refused { { error(why) } }
-            <div class="reading-body" data-look={look_id(directory.look)} role="tabpanel" tabindex="0" aria-label={look_word(directory.look, directory.description.server).spoken()}>
+            if let Some(why) = &directory.refused {
+                { error(why) }
+            }
+            <div
+                class="reading-body"
+                data-look={look_id(directory.look)}
+                role="tabpanel"
+                tabindex="0"
+                aria-label={look_word(directory.look, directory.description.server).spoken()}
+            >
                 { match directory.look {
                     Look::Overview => overview::draw(actions, directory, decoded(Tab::Overview)),
                     Look::Objects => decoded(Tab::Objects),
@@ -303,8 +342,13 @@ fn looks(actions: &Actions, directory: &Directory) -> Html {
         let reader = actions.reader().clone();
         let choose = Callback::from(move |_| reader.dispatch(ReadingEvent::Look(look)));
         html! {
-            <button role="tab" aria-selected={(directory.look == look).to_string()} onclick={choose}>
-                { look_word(look, directory.description.server) }{ badge(look) }
+            <button
+                role="tab"
+                aria-selected={(directory.look == look).to_string()}
+                onclick={choose}
+            >
+                { look_word(look, directory.description.server) }
+                { badge(look) }
             </button>
         }
     };

@@ -16,12 +16,16 @@ use super::records::{field, transaction_field};
 pub(super) fn draw(actions: &Actions, directory: &Directory) -> Html {
     html! {
         <>
-            if let Some(why) = &directory.keys_refused { <p class="fatal" role="alert">{ why.html() }</p> }
+            if let Some(why) = &directory.keys_refused {
+                <p class="fatal" role="alert">{ why.html() }</p>
+            }
             if let Some(nodes) = &directory.nodes {
                 { head(actions, nodes) }
                 { table(actions, directory, nodes) }
             } else if directory.keys_refused.is_none() {
-                <div class="empty"><p role="status">{ words::READING_NODES.html() }</p></div>
+                <div class="empty">
+                    <p role="status">{ words::READING_NODES.html() }</p>
+                </div>
             }
         </>
     }
@@ -66,10 +70,19 @@ fn table(actions: &Actions, directory: &Directory, nodes: &Nodes) -> Html {
     let reader = actions.reader().clone();
     let toggle = Callback::from(move |path| reader.dispatch(ReadingEvent::ToggleKey(path)));
     html! {
-        <Scroll class="keys-list" label={words::NODES} total={nodes.total} first={u64::from(nodes.first)} rows={nodes.rows.len()} ask={go}>
+        <Scroll
+            class="keys-list"
+            label={words::NODES}
+            total={nodes.total}
+            first={u64::from(nodes.first)}
+            rows={nodes.rows.len()}
+            ask={go}
+        >
             <table class="keys-table">
                 { columns(&words::NODE_COLUMNS) }
-                <tbody>{ for nodes.rows.iter().map(|node| row(node, directory.open_keys.contains(&node.path), &toggle)) }</tbody>
+                <tbody>
+                    { for nodes.rows.iter().map(|node| row(node, directory.open_keys.contains(&node.path), &toggle)) }
+                </tbody>
             </table>
         </Scroll>
     }
@@ -83,18 +96,28 @@ fn row(node: &NodeRow, is_open: bool, toggle: &Callback<String>) -> Html {
         <>
             <tr class={is_open.then_some("whole")}>
                 <td class="key">
-                    <button class="pick" aria-expanded={is_open.to_string()} onclick={click}>{ &node.path }</button>
-                    if !node.note.is_empty() { <span class="lease">{ node.note.html() }</span> }
+                    <button class="pick" aria-expanded={is_open.to_string()} onclick={click}>
+                        { &node.path }
+                    </button>
+                    if !node.note.is_empty() {
+                        <span class="lease">{ node.note.html() }</span>
+                    }
                 </td>
-                <td class="value"><div>{ &node.data }</div></td>
+                <td class="value">
+                    <div>{ &node.data }</div>
+                </td>
                 <td class="number">{ node.version }</td>
                 <td class="number">{ node.children }</td>
                 <td class="number">{ &node.modified }</td>
             </tr>
             if is_open {
-                <tr class="past"><td colspan="5"><dl class="stat">
-                    { for node.stat.iter().map(|(name, value)| html! { <div><dt>{ name.html() }</dt><dd>{ value.html() }</dd></div> }) }
-                </dl></td></tr>
+                <tr class="past">
+                    <td colspan="5">
+                        <dl class="stat">
+                            { for node.stat.iter().map(|(name, value)| html! { <div><dt>{ name.html() }</dt><dd>{ value.html() }</dd></div> }) }
+                        </dl>
+                    </td>
+                </tr>
             }
         </>
     }

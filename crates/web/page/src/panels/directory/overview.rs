@@ -80,7 +80,9 @@ fn verdict(actions: &Actions, directory: &Directory, diagnosis: &Diagnosis) -> H
             { within("h1", "", spoken(&diagnosis.headline)) }
             { within("p", "", spoken(&diagnosis.explanation)) }
             { around("div", "act", buttons) }
-            if let RewriteProgress::Refused(why) = &directory.repaired { { error(why) } }
+            if let RewriteProgress::Refused(why) = &directory.repaired {
+                { error(why) }
+            }
         </div>
     }
 }

@@ -54,10 +54,18 @@ pub(super) fn PieceList(props: &Props) -> Html {
         });
     }
     if props.files.is_empty() {
-        return html! { <div class="empty"><p>{ words::NO_PAGES.html() }</p></div> };
+        return html! {
+            <div class="empty">
+                <p>{ words::NO_PAGES.html() }</p>
+            </div>
+        };
     }
     let Some(window) = &props.window else {
-        return html! { <div class="empty"><p role="status">{ words::READING_PAGES.html() }</p></div> };
+        return html! {
+            <div class="empty">
+                <p role="status">{ words::READING_PAGES.html() }</p>
+            </div>
+        };
     };
     let file = &window.file;
     let go = {
@@ -86,23 +94,40 @@ pub(super) fn PieceList(props: &Props) -> Html {
                 { choice(&props.files, file, &ask) }
             </div>
             if let Some(map) = &window.map {
-                <Files view={Rc::new(directory_files::database(file, map, props.piece.as_ref().map(|it| &it.1)))}
-                    engine={engine(Server::Etcd)} {open} />
+                <Files
+                    view={Rc::new(directory_files::database(file, map, props.piece.as_ref().map(|it| &it.1)))}
+                    engine={engine(Server::Etcd)}
+                    {open}
+                />
             }
-            <div class="wal">
-                <Scroll class="wal-list" label={words::PAGES} total={window.total} first={window.first} rows={window.rows.len()}
-                    at={chosen} ask={go} onkeydown={|event: KeyboardEvent| go_along(&event)}>
+            <div
+                class="wal"
+            >
+                <Scroll
+                    class="wal-list"
+                    label={words::PAGES}
+                    total={window.total}
+                    first={window.first}
+                    rows={window.rows.len()}
+                    at={chosen}
+                    ask={go}
+                    onkeydown={|event: KeyboardEvent| go_along(&event)}
+                >
                     <table class="wal-table pieces">
                         { columns(&[("", words::OFFSET), ("", words::KIND), ("number", words::SIZE), ("", words::HOLDS)]) }
-                        <tbody>{ for window.rows.iter().zip(window.first..).map(|(row, number)| html! {
+                        <tbody>
+                            { for window.rows.iter().zip(window.first..).map(|(row, number)| html! {
                             <Row key={number} {number} piece={row.clone()} picked={chosen == Some(number)} is_stop={number == stop} pick={pick.clone()} />
-                        }) }</tbody>
+                        }) }
+                        </tbody>
                     </table>
                 </Scroll>
                 if let Some(piece) = &props.piece {
                     <Record piece={piece.1.clone()} />
                 } else {
-                    <div class="empty"><p>{ words::PICK_A_PAGE.html() }</p></div>
+                    <div class="empty">
+                        <p>{ words::PICK_A_PAGE.html() }</p>
+                    </div>
                 }
             </div>
         </>
@@ -114,9 +139,12 @@ fn choice(files: &[String], chosen: &str, ask: &Callback<(String, Window)>) -> H
         let select = event.target().and_then(|target| target.dyn_into::<HtmlSelectElement>().ok());
         (select.map(|select| select.value()).unwrap_or_default(), BEGINNING)
     });
-    let option = |file: &String| html! { <option value={file.clone()} selected={file == chosen}>{ file }</option> };
+    let option = |file: &String| {
+        html! { <option value={file.clone()} selected={file == chosen}>{ file }</option> }
+    };
     html! {
-        <label class="number-field">{ words::FILE }
+        <label class="number-field">
+            { words::FILE }
             <select onchange={changed}>{ for files.iter().map(option) }</select>
         </label>
     }

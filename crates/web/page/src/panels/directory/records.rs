@@ -39,7 +39,11 @@ pub(super) struct Props {
 pub(super) fn RecordList(props: &Props) -> Html {
     let actions = use_actions();
     if props.total.is_none() {
-        return html! { <div class="empty"><p>{ words::NO_LOG.html() }</p></div> };
+        return html! {
+            <div class="empty">
+                <p>{ words::NO_LOG.html() }</p>
+            </div>
+        };
     }
     let window = &props.window;
     let reader = actions.reader().clone();
@@ -72,25 +76,40 @@ pub(super) fn RecordList(props: &Props) -> Html {
                     Server::Zookeeper => transaction_field(words::GO_TO_TRANSACTION, String::new(), move |index| reader.ask(Question::Index { index })),
                 } }
             </div>
-            <Files view={Rc::new(directory_files::log(window, props.record.as_deref()))}
-                engine={engine(props.server)} open={point} />
+            <Files
+                view={Rc::new(directory_files::log(window, props.record.as_deref()))}
+                engine={engine(props.server)}
+                open={point}
+            />
             <div class="wal">
-                <Scroll class="wal-list" label={words::RECORDS} total={window.total} first={window.first} rows={window.rows.len()}
-                    at={chosen} ask={go} onkeydown={|event: KeyboardEvent| go_along(&event)}>
+                <Scroll
+                    class="wal-list"
+                    label={words::RECORDS}
+                    total={window.total}
+                    first={window.first}
+                    rows={window.rows.len()}
+                    at={chosen}
+                    ask={go}
+                    onkeydown={|event: KeyboardEvent| go_along(&event)}
+                >
                     <table class="wal-table">
                         { columns(&[("", words::OFFSET), ("", words::KIND), ("number", engine(props.server).number_name), ("", words::CRC), ("", words::SAYS)]) }
-                        <tbody>{ for window.rows.iter().zip(window.first..).enumerate().map(|(n, (row, number))| html! {
+                        <tbody>
+                            { for window.rows.iter().zip(window.first..).enumerate().map(|(n, (row, number))| html! {
                             <key={number}>
                                 { segment_head(window, n) }
                                 <Row {number} piece={row.piece.clone()} log={(engine(props.server).record(row), row.crc_ok)} picked={chosen == Some(number)} is_stop={number == stop} pick={pick.clone()} />
                             </>
-                        }) }</tbody>
+                        }) }
+                        </tbody>
                     </table>
                 </Scroll>
                 if let Some(record) = &props.record {
                     <Record piece={record.1.piece.clone()} crc={(record.1.crc, record.1.crc_ok)} />
                 } else {
-                    <div class="empty"><p>{ words::PICK_A_RECORD.html() }</p></div>
+                    <div class="empty">
+                        <p>{ words::PICK_A_RECORD.html() }</p>
+                    </div>
                 }
             </div>
         </>
@@ -103,9 +122,11 @@ fn segment_head(window: &Records, n: usize) -> Html {
     let segment = window.files.iter().find(|segment| begins && segment.seq == sequence);
     match segment {
         Some(segment) => html! {
-            <tr class="segment"><td colspan="5" title={segment.name.clone()}>
-                { words::filled(&segment.name, segment.used_bytes, segment.bytes) }
-            </td></tr>
+            <tr class="segment">
+                <td colspan="5" title={segment.name.clone()}>
+                    { words::filled(&segment.name, segment.used_bytes, segment.bytes) }
+                </td>
+            </tr>
         },
         None => html! {},
     }
@@ -146,7 +167,15 @@ pub(super) fn Row(props: &RowProps) -> Html {
     html! {
         <tr aria-selected={props.picked.to_string()} title={text.clone()} onclick={pick}>
             <td class="offset">{ piece.offset }</td>
-            <td><button class="pick" aria-pressed={props.picked.to_string()} tabindex={if props.is_stop { "0" } else { "-1" }}>{ &piece.kind }</button></td>
+            <td>
+                <button
+                    class="pick"
+                    aria-pressed={props.picked.to_string()}
+                    tabindex={if props.is_stop { "0" } else { "-1" }}
+                >
+                    { &piece.kind }
+                </button>
+            </td>
             if let Some((index, crc_ok)) = &props.log {
                 <td class="number">{ index }</td>
                 <td>{ crc(*crc_ok) }</td>
@@ -201,8 +230,16 @@ pub(super) fn field(
         }
     });
     html! {
-        <label class="number-field">{ label }
-            <input type="text" inputmode={mode} {value} onkeydown={pressed} autocomplete="off" enterkeyhint="go" />
+        <label class="number-field">
+            { label }
+            <input
+                type="text"
+                inputmode={mode}
+                {value}
+                onkeydown={pressed}
+                autocomplete="off"
+                enterkeyhint="go"
+            />
         </label>
     }
 }

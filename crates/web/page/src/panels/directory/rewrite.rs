@@ -19,7 +19,11 @@ pub(super) fn to_repair(actions: &Actions) -> Html {
     let reader = actions.reader().clone();
     let go = Callback::from(move |_| reader.dispatch(ReadingEvent::Look(Look::Overview)));
     html! {
-        <>{ words::TO_REPAIR_TEXT }{ " " }<button class="link" onclick={go}>{ words::TO_REPAIR.html() }</button></>
+        <>
+            { words::TO_REPAIR_TEXT }
+            { " " }
+            <button class="link" onclick={go}>{ words::TO_REPAIR.html() }</button>
+        </>
     }
 }
 
@@ -42,14 +46,24 @@ fn made(actions: &Actions, making: &RewriteProgress) -> Html {
             )
         }
     };
-    html! { <><p role="status">{ status.html() }</p>{ result }</> }
+    html! {
+        <>
+            <p role="status">{ status.html() }</p>
+            { result }
+        </>
+    }
 }
 
 /// Draws the button that saves a new file.
 pub(super) fn download(actions: &Actions, class: &'static str, written: &Written) -> Html {
     let name = written.name.clone();
     let onclick = actions.clicking(move |actions| actions.reader().save(&name));
-    html! { <button {class} {onclick}>{ words::DOWNLOAD.html() }{ within("small", "", words::file_size(written)) }</button> }
+    html! {
+        <button {class} {onclick}>
+            { words::DOWNLOAD.html() }
+            { within("small", "", words::file_size(written)) }
+        </button>
+    }
 }
 
 /// Lists what a repair or an export did, and what it lost.
@@ -112,7 +126,12 @@ pub(super) fn Export(props: &Props) -> Html {
         let choose = Callback::from(move |_| chosen.set(snapshot));
         html! {
             <label class="form">
-                <input type="radio" name="form" checked={*is_snapshot == snapshot} onchange={choose} />
+                <input
+                    type="radio"
+                    name="form"
+                    checked={*is_snapshot == snapshot}
+                    onchange={choose}
+                />
                 { caption(label) }
             </label>
         }
@@ -131,15 +150,29 @@ pub(super) fn Export(props: &Props) -> Html {
                     { number(words::BUMP, DECIMAL, bump) }
                     <label class="lines">
                         { caption(words::LEAVE_OUT) }
-                        <textarea ref={without} class="mono" rows="3" spellcheck="false" defaultvalue={props.without.clone()} />
+                        <textarea
+                            ref={without}
+                            class="mono"
+                            rows="3"
+                            spellcheck="false"
+                            defaultvalue={props.without.clone()}
+                        />
                     </label>
                 } else {
                     { number(words::UNTIL_TRANSACTION, TRANSACTION, until) }
                 }
-                <button class="choice strong" aria-disabled={is_busy.to_string()}>{ words::EXPORT.html() }</button>
+                <button class="choice strong" aria-disabled={is_busy.to_string()}>
+                    { words::EXPORT.html() }
+                </button>
             </form>
             { made(&actions, &props.exported) }
-            if is_etcd { <p class="advice">{ words::REHEARSE_TEXT }{ " " }{ super::rehearse(&actions, props.server, "link") }</p> }
+            if is_etcd {
+                <p class="advice">
+                    { words::REHEARSE_TEXT }
+                    { " " }
+                    { super::rehearse(&actions, props.server, "link") }
+                </p>
+            }
             if props.is_damaged && matches!(props.exported, RewriteProgress::Refused(_)) {
                 <p class="advice">{ to_repair(&actions) }</p>
             }
@@ -166,7 +199,13 @@ fn number(label: (Text, Text), pattern: &'static str, field: NodeRef) -> Html {
     html! {
         <label class="number">
             { caption(label) }
-            <input ref={field} type="text" {pattern} title={words::WANTS_A_NUMBER.spoken()} autocomplete="off" />
+            <input
+                ref={field}
+                type="text"
+                {pattern}
+                title={words::WANTS_A_NUMBER.spoken()}
+                autocomplete="off"
+            />
         </label>
     }
 }
@@ -177,6 +216,11 @@ pub(super) fn export(directory: &Directory) -> Html {
     let has_deltas = diagnosis.as_ref().is_some_and(|it| it.needs_export);
     let is_damaged = diagnosis.as_ref().is_some_and(|it| it.needs_repair) && !has_deltas;
     html! {
-        <Export server={description.server} without={without.clone()} {is_damaged} exported={exported.clone()} />
+        <Export
+            server={description.server}
+            without={without.clone()}
+            {is_damaged}
+            exported={exported.clone()}
+        />
     }
 }

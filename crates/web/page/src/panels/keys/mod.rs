@@ -45,10 +45,23 @@ pub(crate) fn paging(
 ) -> Html {
     html! {
         <>
-            <button class="plain" disabled={earlier.is_none()} title={words::EARLIER.spoken()} aria-label={words::EARLIER.spoken()}
-                onclick={until.reform(move |_: MouseEvent| earlier)}>{ "◂" }</button>
-            <button class="plain" title={words::LATEST.spoken()} aria-label={words::LATEST.spoken()}
-                onclick={cut.reform(|_: MouseEvent| None)}>{ "▸|" }</button>
+            <button
+                class="plain"
+                disabled={earlier.is_none()}
+                title={words::EARLIER.spoken()}
+                aria-label={words::EARLIER.spoken()}
+                onclick={until.reform(move |_: MouseEvent| earlier)}
+            >
+                { "◂" }
+            </button>
+            <button
+                class="plain"
+                title={words::LATEST.spoken()}
+                aria-label={words::LATEST.spoken()}
+                onclick={cut.reform(|_: MouseEvent| None)}
+            >
+                { "▸|" }
+            </button>
         </>
     }
 }
@@ -78,7 +91,9 @@ pub(crate) fn Revisions(props: &RevisionsProps) -> Html {
         <>
             { table((props, history, revisions::column_width(history, width)), &root, light) }
             if let Some((key, row)) = store.keys.get(lit).zip(history.rows.get(lit)) {
-                <p class="fate">{ slotted(&words::fate(row, history.at, store.compact_revision), within("code", "", &key.key)) }</p>
+                <p class="fate">
+                    { slotted(&words::fate(row, history.at, store.compact_revision), within("code", "", &key.key)) }
+                </p>
             }
         </>
     }
@@ -106,11 +121,21 @@ fn table(chart @ (props, history, _): Chart<'_>, root: &NodeRef, light: Callback
         }
     };
     html! {
-        <div class="history" ref={root} {onclick} onmouseover={move |event: MouseEvent| pointed(event.target())}
-            onfocusin={move |event: FocusEvent| focused(event.target())}>
-            <Scroll class="keys-list" label={words::KEYS} total={store.total} first={store.first}
+        <div
+            class="history"
+            ref={root}
+            {onclick}
+            onmouseover={move |event: MouseEvent| pointed(event.target())}
+            onfocusin={move |event: FocusEvent| focused(event.target())}
+        >
+            <Scroll
+                class="keys-list"
+                label={words::KEYS}
+                total={store.total}
+                first={store.first}
                 rows={store.keys.len()}
-                ask={asks.rows.clone()}>
+                ask={asks.rows.clone()}
+            >
                 { rows(&store.keys, Some(chart), open, true, &asks.toggle) }
             </Scroll>
         </div>
@@ -133,14 +158,21 @@ pub(crate) fn rows(
 ) -> Html {
     html! {
         <table class="keys-table">
-            <thead><tr>
-                <th>{ "key" }</th><th>{ "value" }</th>
-                if let Some((props, history, step)) = history {
-                    <th class="revisions">{ revisions::axis(&props.asks.cut, history, props.store.compact_revision, step) }</th>
-                } else {
-                    <th class="number">{ "create" }</th><th class="number">{ "mod" }</th><th class="number">{ "version" }</th>
-                }
-            </tr></thead>
+            <thead>
+                <tr>
+                    <th>{ "key" }</th>
+                    <th>{ "value" }</th>
+                    if let Some((props, history, step)) = history {
+                        <th class="revisions">
+                            { revisions::axis(&props.asks.cut, history, props.store.compact_revision, step) }
+                        </th>
+                    } else {
+                        <th class="number">{ "create" }</th>
+                        <th class="number">{ "mod" }</th>
+                        <th class="number">{ "version" }</th>
+                    }
+                </tr>
+            </thead>
             <tbody>
                 { for keys.iter().enumerate().map(|(row, key)| html! {
                     <Key key={key.key.clone()} {row} view={key.clone()} open={open.contains(&key.key)} {show_more} toggle={toggle.clone()}
@@ -168,23 +200,31 @@ fn Key(props: &KeyProps) -> Html {
     let view = &props.view;
     html! {
         <>
-            <tr data-row={props.row.to_string()}
+            <tr
+                data-row={props.row.to_string()}
                 class={classes!(view.value.is_none().then_some("tombstone"),
-                    (props.open && props.show_more).then_some("whole"))}>
+                    (props.open && props.show_more).then_some("whole"))}
+            >
                 <td class="key">
                     { toggle(props) }
-                    if view.lease != 0 { <span class="lease">{ words::lease(view.lease) }</span> }
+                    if view.lease != 0 {
+                        <span class="lease">{ words::lease(view.lease) }</span>
+                    }
                 </td>
                 { value(view.value.as_ref(), props.show_more) }
                 if let Some(strip) = &props.strip {
-                    <td class="revisions"><div>{ strip.draw() }</div></td>
+                    <td class="revisions">
+                        <div>{ strip.draw() }</div>
+                    </td>
                 } else {
                     <td class="number">{ positive(view.create_revision) }</td>
                     <td class="number">{ view.mod_revision }</td>
                     <td class="number">{ positive(view.version) }</td>
                 }
             </tr>
-            if props.open { { for view.earlier.iter().map(|revision| earlier(revision, props)) } }
+            if props.open {
+                { for view.earlier.iter().map(|revision| earlier(revision, props)) }
+            }
         </>
     }
 }
@@ -204,13 +244,18 @@ fn toggle(KeyProps { view, open, show_more, toggle, .. }: &KeyProps) -> Html {
 fn earlier(revision: &KeyRevision, props: &KeyProps) -> Html {
     let (is_whole, number) = (props.show_more, revision.revision);
     html! {
-        <tr data-row={props.row.to_string()} class={classes!("past", revision.value.is_none().then_some("tombstone"), is_whole.then_some("whole"))}>
+        <tr
+            data-row={props.row.to_string()}
+            class={classes!("past", revision.value.is_none().then_some("tombstone"), is_whole.then_some("whole"))}
+        >
             <td class="key">{ words::BEFORE.html() }</td>
             { value(revision.value.as_ref(), is_whole) }
             if props.strip.is_some() {
                 <td>{ words::revision(number) }</td>
             } else {
-                <td /><td class="number">{ number }</td><td />
+                <td />
+                <td class="number">{ number }</td>
+                <td />
             }
         </tr>
     }
@@ -223,7 +268,11 @@ fn value(value: Option<&String>, opens: bool) -> Html {
         None => html! { <>{ "✖ " }{ words::DELETED }</> },
     };
     let title = value.filter(|_| !opens).cloned();
-    html! { <td class="value" {title}><div>{ inside }</div></td> }
+    html! {
+        <td class="value" {title}>
+            <div>{ inside }</div>
+        </td>
+    }
 }
 
 fn positive(number: i64) -> String {

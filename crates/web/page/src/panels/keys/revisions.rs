@@ -132,12 +132,32 @@ pub(super) fn axis(
         })
     };
     html! {
-        <>{ within("p", "handle", words::handle(history.at, compacted)) }<div><div class="axis">
-            { drawn(format!("<svg width=\"{width}\" height=\"{HEAD}\" aria-hidden=\"true\">{numbers}</svg>")) }
-            // The empty drawing gives the handle its range: between the centers of the first and last columns.
-            <div><svg width={(width + COLUMN).saturating_sub(step).to_string()} height="0" aria-hidden="true" /><input type="range" min="0" max={columns.len().saturating_sub(1).to_string()} value={chosen.to_string()}
-                aria-label={words::CUT.spoken()} aria-valuetext={words::revision(history.at)} title={words::CUT.spoken()} oninput={pull} /></div>
-        </div></div></>
+        <>
+            { within("p", "handle", words::handle(history.at, compacted)) }
+            <div>
+                <div class="axis">
+                    { drawn(format!("<svg width=\"{width}\" height=\"{HEAD}\" aria-hidden=\"true\">{numbers}</svg>")) }
+                    // The empty drawing gives the handle its range: between the centers of the first and last columns.
+                    <div>
+                        <svg
+                            width={(width + COLUMN).saturating_sub(step).to_string()}
+                            height="0"
+                            aria-hidden="true"
+                        />
+                        <input
+                            type="range"
+                            min="0"
+                            max={columns.len().saturating_sub(1).to_string()}
+                            value={chosen.to_string()}
+                            aria-label={words::CUT.spoken()}
+                            aria-valuetext={words::revision(history.at)}
+                            title={words::CUT.spoken()}
+                            oninput={pull}
+                        />
+                    </div>
+                </div>
+            </div>
+        </>
     }
 }
 

@@ -30,26 +30,43 @@ pub(super) fn challenge(
             { notices(actions, page) }
             { track(actions, attempt) }
             <section class="say">
-                <div aria-live="polite" onpointerover={|event| sentence::point(&event)}>{ task(attempt, &told) }</div>
+                <div aria-live="polite" onpointerover={|event| sentence::point(&event)}>
+                    { task(attempt, &told) }
+                </div>
                 { buttons(actions, attempt, is_over) }
             </section>
             <section class="worlds play" data-arrived={(!scene.playback.playing).to_string()}>
                 <div class="board">
-                    <ClusterDiagram scene={scene.clone()} motion={motion.clone()} selected={selected.filter(|_| !is_over)} purpose={Purpose::Challenge} />
-                    <Dock title={words::story_title(&attempt.title)} server={selected} rule={rule(attempt)} moves={attempt.moves.len()} choices={choices(attempt, selected)}
-                        ending={is_over.then(|| ending(actions, page, attempt))} />
+                    <ClusterDiagram
+                        scene={scene.clone()}
+                        motion={motion.clone()}
+                        selected={selected.filter(|_| !is_over)}
+                        purpose={Purpose::Challenge}
+                    />
+                    <Dock
+                        title={words::story_title(&attempt.title)}
+                        server={selected}
+                        rule={rule(attempt)}
+                        moves={attempt.moves.len()}
+                        choices={choices(attempt, selected)}
+                        ending={is_over.then(|| ending(actions, page, attempt))}
+                    />
                 </div>
                 <div class="score" tabindex="0" role="region" aria-label={words::GOALS.spoken()}>
                     { goals(attempt, &told) }
                     { note(actions, page, scene, attempt) }
                     if !scene.logs.is_empty() {
                         <div class="logs">
-                            <h3 class="cap">{ words::RAFT_LOGS.html() }</h3>{ Cluster::of(scene).picture(None) }
+                            <h3 class="cap">{ words::RAFT_LOGS.html() }</h3>
+                            { Cluster::of(scene).picture(None) }
                         </div>
                     }
                     if let Some(view) = &attempt.sessions {
                         <div class="held">
-                            <h3 class="cap">{ words::SESSIONS_NOW.html() }<span>{ words::since_start(attempt.elapsed_ns) }</span></h3>
+                            <h3 class="cap">
+                                { words::SESSIONS_NOW.html() }
+                                <span>{ words::since_start(attempt.elapsed_ns) }</span>
+                            </h3>
                             { sessions::draw(view, true, None) }
                         </div>
                     }
@@ -87,8 +104,16 @@ fn track(actions: &Actions, attempt: &ChallengeView) -> Html {
     };
     html! {
         <div class="track">
-            <ol class="way" aria-label={words::MOVES.spoken()}>{ for (0..=count.max(attempt.best.unwrap_or(0))).map(point) }</ol>
-            <p><b>{ words::move_count(count) }</b>if let Some(best) = attempt.best { { " · " }{ words::best(best) } }</p>
+            <ol class="way" aria-label={words::MOVES.spoken()}>
+                { for (0..=count.max(attempt.best.unwrap_or(0))).map(point) }
+            </ol>
+            <p>
+                <b>{ words::move_count(count) }</b>
+                if let Some(best) = attempt.best {
+                    { " · " }
+                    { words::best(best) }
+                }
+            </p>
         </div>
     }
 }
@@ -102,7 +127,12 @@ pub(super) fn point(
 ) -> Html {
     html! {
         <li {class}>
-            <button disabled={kept > count} aria-current={(kept == count).then_some("step")} title={words::BACK_TO_MOVE.spoken()} {onclick}>
+            <button
+                disabled={kept > count}
+                aria-current={(kept == count).then_some("step")}
+                title={words::BACK_TO_MOVE.spoken()}
+                {onclick}
+            >
                 <i>{ if kept == 0 { "▸".to_owned() } else { kept.to_string() } }</i>
             </button>
             <span>{ if kept == 0 { Some(words::FIRST_POSITION.html()) } else { name } }</span>
@@ -112,14 +142,26 @@ pub(super) fn point(
 
 pub(super) fn big(word: Text, is_possible: bool, onclick: Callback<MouseEvent>) -> Html {
     // A disabled button would lose the focus.
-    html! { <button class="big" aria-disabled={(!is_possible).to_string()} onclick={is_possible.then_some(onclick)}>{ word.html() }</button> }
+    html! {
+        <button
+            class="big"
+            aria-disabled={(!is_possible).to_string()}
+            onclick={is_possible.then_some(onclick)}
+        >
+            { word.html() }
+        </button>
+    }
 }
 
 /// Draws the button that opens the next challenge or exercise of the course.
 pub(super) fn next_button(actions: &Actions, page: &Page, class: &'static str) -> Html {
     let next =
         actions.clicking(|actions| navigation::open(actions, story::sequel(&actions.page())));
-    html! { if page.listed().is_some() && !page.is_embedded { { button(class, words::NEXT, next) } } }
+    html! {
+        if page.listed().is_some() && !page.is_embedded {
+            { button(class, words::NEXT, next) }
+        }
+    }
 }
 
 fn task(attempt: &ChallengeView, told: &dyn Fn(&str) -> Html) -> Html {
@@ -129,13 +171,24 @@ fn task(attempt: &ChallengeView, told: &dyn Fn(&str) -> Html) -> Html {
     } else if attempt.is_solved() {
         let compared = attempt.best.map(|best| words::compared_with_best(count, best));
         (
-            html! { <><b class="agreed">{ words::solved_in(count) }</b>{ " " }{ compared }</> },
+            html! {
+                <>
+                    <b class="agreed">{ words::solved_in(count) }</b>
+                    { " " }
+                    { compared }
+                </>
+            },
             &attempt.debrief,
         )
     } else {
         (told(&attempt.task), &attempt.position)
     };
-    html! { <><h2>{ headline }</h2><p>{ told(text) }</p></> }
+    html! {
+        <>
+            <h2>{ headline }</h2>
+            <p>{ told(text) }</p>
+        </>
+    }
 }
 
 fn buttons(actions: &Actions, attempt: &ChallengeView, is_over: bool) -> Html {
@@ -164,7 +217,9 @@ fn ending(actions: &Actions, page: &Page, attempt: &ChallengeView) -> Html {
     let switch = actions.clicking(move |actions| story::play(actions, count, None, !is_fixed));
     html! {
         <>
-            if attempt.has_bug { { button("", if is_fixed { words::BACK_TO_BUG } else { words::TRY_FIXED }, switch) } }
+            if attempt.has_bug {
+                { button("", if is_fixed { words::BACK_TO_BUG } else { words::TRY_FIXED }, switch) }
+            }
             { button("", words::COPY_SOLUTION, actions.clicking(Actions::share)) }
             { next_button(actions, page, "strong") }
         </>
@@ -198,8 +253,15 @@ fn Dock(props: &DockProps) -> Html {
         let (enter, leave) = (point(Some(line.clone())), point(None));
         let play = actions.clicking(move |actions| story::play(actions, kept, Some(&line), false));
         html! {
-            <button data-move={one.line.clone()} aria-disabled={(!is_possible).to_string()} onclick={is_possible.then_some(play)}
-                onmouseenter={enter.reform(drop)} onfocus={enter.reform(drop)} onmouseleave={leave.reform(drop)} onblur={leave.reform(drop)}>
+            <button
+                data-move={one.line.clone()}
+                aria-disabled={(!is_possible).to_string()}
+                onclick={is_possible.then_some(play)}
+                onmouseenter={enter.reform(drop)}
+                onfocus={enter.reform(drop)}
+                onmouseleave={leave.reform(drop)}
+                onblur={leave.reform(drop)}
+            >
                 { one.label.html() }
             </button>
         }
@@ -215,7 +277,10 @@ fn Dock(props: &DockProps) -> Html {
             if let Some(ending) = props.ending.clone() {
                 <div>{ ending }</div>
             } else {
-                <div role="group" aria-label={words::MOVES.spoken()}><b>{ props.server.map(|node| node.to_string()) }</b>{ for props.choices.iter().map(choice) }</div>
+                <div role="group" aria-label={words::MOVES.spoken()}>
+                    <b>{ props.server.map(|node| node.to_string()) }</b>
+                    { for props.choices.iter().map(choice) }
+                </div>
                 <p>{ crate::panels::text::with_code(&help.spoken()) }</p>
             }
         </div>
@@ -233,11 +298,21 @@ fn goals(attempt: &ChallengeView, told: &dyn Fn(&str) -> Html) -> Html {
                 <i>{ at + 1 }</i>
             }
         };
-        html! { <li>{ mark }<span>{ told(text) }</span></li> }
+        html! {
+            <li>
+                { mark }
+                <span>{ told(text) }</span>
+            </li>
+        }
     };
     html! {
         <div class="goals">
-            <h3 class="cap">{ words::GOALS.html() }if attempt.goals.len() > 1 { <span>{ words::IN_THIS_ORDER.html() }</span> }</h3>
+            <h3 class="cap">
+                { words::GOALS.html() }
+                if attempt.goals.len() > 1 {
+                    <span>{ words::IN_THIS_ORDER.html() }</span>
+                }
+            </h3>
             <ol>{ for attempt.goals.iter().enumerate().map(goal) }</ol>
         </div>
     }
@@ -260,17 +335,23 @@ fn note(actions: &Actions, page: &Page, scene: &ViewModel, attempt: &ChallengeVi
         (class, words::after_move(attempt.moves.len()), attempt.news.spoken())
     };
     let way_back = dead_end.map(|&(number, ref why)| {
-        let onclick = actions.clicking(move |actions| story::play(actions, number - 1, None, false));
+        let onclick =
+            actions.clicking(move |actions| story::play(actions, number - 1, None, false));
         html! {
             <p class="dead-end">
-                <b class="broken">{ words::DEAD_END.html() }</b>{ " " }{ sentence(page, scene, words::story(why), false) }{ " " }
+                <b class="broken">{ words::DEAD_END.html() }</b>
+                { " " }
+                { sentence(page, scene, words::story(why), false) }
+                { " " }
                 <button {onclick}>{ words::undo_move(number) }</button>
             </p>
         }
     });
     html! {
         <div class={classes!("news", class)} aria-live="polite">
-            <h3 class="cap">{ title }</h3><p>{ sentence(page, scene, &text, false) }</p>{ way_back }
+            <h3 class="cap">{ title }</h3>
+            <p>{ sentence(page, scene, &text, false) }</p>
+            { way_back }
         </div>
     }
 }

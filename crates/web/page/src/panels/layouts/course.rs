@@ -46,7 +46,9 @@ pub(super) fn Course(Props { scenarios, finished }: &Props) -> Html {
                 </div>
                 { next.map_or_else(|| within("p", "agreed", words::ALL_FINISHED), |next| resume(all, next, finished)) }
             </header>
-            <ol class="chapters">{ for chapters(all).enumerate().map(|(at, items)| chapter(at, items, next, finished)) }</ol>
+            <ol class="chapters">
+                { for chapters(all).enumerate().map(|(at, items)| chapter(at, items, next, finished)) }
+            </ol>
         </div>
     }
 }
@@ -56,7 +58,12 @@ fn resume(all: &[Scenario], next: &Scenario, finished: &Finished) -> Html {
     let has_begun = chapters(all).flatten().any(|one| finished.contains(&one.name));
     let inside = html! {
         <>
-            <span><small>{ words::up_next(number.as_deref(), next.is_exercise(), next.minutes) }</small>{ words::story(&next.title) }</span>
+            <span>
+                <small>
+                    { words::up_next(number.as_deref(), next.is_exercise(), next.minutes) }
+                </small>
+                { words::story(&next.title) }
+            </span>
             <b>{ if has_begun { words::CONTINUE_COURSE } else { words::START_COURSE }.html() }</b>
         </>
     };
@@ -68,7 +75,11 @@ fn chapter(at: usize, items: &[Scenario], next: Option<&Scenario>, finished: &Fi
     let row = |one: &Scenario| {
         let inside = html! {
             <>
-                if finished.contains(&one.name) { <i class="done" role="img" aria-label={words::FINISHED.spoken()}>{ "✓" }</i> } else { <i /> }
+                if finished.contains(&one.name) {
+                    <i class="done" role="img" aria-label={words::FINISHED.spoken()}>{ "✓" }</i>
+                } else {
+                    <i />
+                }
                 <span>{ words::story(&one.title) }</span>
                 <small>{ words::minutes(one.minutes) }</small>
             </>
@@ -88,11 +99,23 @@ fn chapter(at: usize, items: &[Scenario], next: Option<&Scenario>, finished: &Fi
     });
     html! {
         <li class={classes!("chapter", items.iter().any(is_next).then_some("here"))}>
-            <header><div><small>{ words::chapter(at + 1) }</small><h2>{ words::story(&items[0].group) }</h2></div>{ picture }</header>
-            if !is_on_call { <ol>{ for rows(false) }</ol> }
-            <h3>{ if is_on_call { words::EXERCISES } else { words::CHALLENGES }.html() }</h3>
+            <header>
+                <div>
+                    <small>{ words::chapter(at + 1) }</small>
+                    <h2>{ words::story(&items[0].group) }</h2>
+                </div>
+                { picture }
+            </header>
+            if !is_on_call {
+                <ol>{ for rows(false) }</ol>
+            }
+            <h3>
+                { if is_on_call { words::EXERCISES } else { words::CHALLENGES }.html() }
+            </h3>
             <ol class="tasks">{ for rows(true) }</ol>
-            if is_on_call { { link("free", &Address::story(TERMINAL), words::OPEN_TERMINAL) } }
+            if is_on_call {
+                { link("free", &Address::story(TERMINAL), words::OPEN_TERMINAL) }
+            }
         </li>
     }
 }

@@ -35,7 +35,14 @@ pub(super) fn exercise(
     let left = match ended {
         Some(verdict) => debrief(actions, attempt, verdict),
         None => {
-            html! { <Terminal attempt={attempt.clone()} transcript={page.console.clone()} programs={page.programs.clone()} version={page.version.clone()} /> }
+            html! {
+                <Terminal
+                    attempt={attempt.clone()}
+                    transcript={page.console.clone()}
+                    programs={page.programs.clone()}
+                    version={page.version.clone()}
+                />
+            }
         }
     };
     let hint = if ended.is_some() { Html::default() } else { hint(page, attempt) };
@@ -43,7 +50,10 @@ pub(super) fn exercise(
         <>
             { notices(actions, page) }
             { track(actions, attempt) }
-            <section class="say"><div aria-live="polite">{ alert(attempt) }</div>{ buttons(actions, page, attempt, ended) }</section>
+            <section class="say">
+                <div aria-live="polite">{ alert(attempt) }</div>
+                { buttons(actions, page, attempt, ended) }
+            </section>
             { around("section", "worlds play practice", vec![left, around("div", "score", vec![goals(attempt), hint, picture])]) }
         </>
     }
@@ -68,8 +78,12 @@ fn track(actions: &Actions, attempt: &ExerciseView) -> Html {
     };
     html! {
         <div class={classes!("track", (count > 14).then_some("long"))}>
-            <ol class="way" aria-label={words::COMMANDS.spoken()}>{ for (0..=count).map(command) }</ol>
-            if count == 0 { { within("p", "", words::NO_COMMANDS) } }
+            <ol class="way" aria-label={words::COMMANDS.spoken()}>
+                { for (0..=count).map(command) }
+            </ol>
+            if count == 0 {
+                { within("p", "", words::NO_COMMANDS) }
+            }
         </div>
     }
 }
@@ -125,7 +139,11 @@ fn buttons(
         }
         Some(verdict) => {
             let kept = verdict.blames.first().map_or(count, |(at, _)| *at);
-            buttons.push(html! { <button class="big strong" onclick={go_back(actions, kept)}>{ words::try_again(kept + 1) }</button> });
+            buttons.push(html! {
+                <button class="big strong" onclick={go_back(actions, kept)}>
+                    { words::try_again(kept + 1) }
+                </button>
+            });
         }
         None => {
             let check = actions.clicking(|actions| story::practice(actions, ExerciseAct::Check));
@@ -144,7 +162,9 @@ fn buttons(
 fn goals(attempt: &ExerciseView) -> Html {
     let goal = |(at, text): (usize, &String)| {
         let miss = attempt.verdict.as_ref().and_then(|verdict| verdict.misses.get(at));
-        let mark = |class, label: Text, sign| html! { <i {class} role="img" aria-label={label.spoken()}>{ sign }</i> };
+        let mark = |class, label: Text, sign| {
+            html! { <i {class} role="img" aria-label={label.spoken()}>{ sign }</i> }
+        };
         let (mark, why) = match miss {
             None => (within("i", "", at + 1), None),
             Some(None) => (mark("met", words::GOAL_MET, "✓"), None),
@@ -153,12 +173,22 @@ fn goals(attempt: &ExerciseView) -> Html {
                 Some(within("small", "", with_code(&why.spoken()))),
             ),
         };
-        html! { <li>{ mark }<span>{ told(text) }{ why }</span></li> }
+        html! {
+            <li>
+                { mark }
+                <span>{ told(text) }{ why }</span>
+            </li>
+        }
     };
     html! {
         if !attempt.goals.is_empty() {
             <div class="goals">
-                <h3 class="cap">{ words::GOALS.html() }if attempt.verdict.is_none() { <span>{ words::JUDGED_LATER.html() }</span> }</h3>
+                <h3 class="cap">
+                    { words::GOALS.html() }
+                    if attempt.verdict.is_none() {
+                        <span>{ words::JUDGED_LATER.html() }</span>
+                    }
+                </h3>
                 <ol>{ for attempt.goals.iter().enumerate().map(goal) }</ol>
             </div>
         }
@@ -176,7 +206,13 @@ fn hint(page: &Page, attempt: &ExerciseView) -> Html {
 }
 
 fn debrief(actions: &Actions, attempt: &ExerciseView, verdict: &Verdict) -> Html {
-    let part = |title: Text, rows: Vec<Html>| html! { if !rows.is_empty() { <div>{ within("h3", "cap", title) }{ for rows }</div> } };
+    let part = |title: Text, rows: Vec<Html>| {
+        html! {
+            if !rows.is_empty() {
+                <div>{ within("h3", "cap", title) }{ for rows }</div>
+            }
+        }
+    };
     let lost = |(write, revision, place): &(String, i64, Phrase)| {
         around(
             "p",
@@ -222,5 +258,9 @@ fn debrief(actions: &Actions, attempt: &ExerciseView, verdict: &Verdict) -> Html
                 .collect(),
         ),
     ];
-    html! { <div class="debrief" tabindex="0" role="region" aria-label={words::DEBRIEF.spoken()}>{ for parts }</div> }
+    html! {
+        <div class="debrief" tabindex="0" role="region" aria-label={words::DEBRIEF.spoken()}>
+            { for parts }
+        </div>
+    }
 }

@@ -48,8 +48,16 @@ pub(super) fn Gallery(props: &Props) -> Html {
             <div class="filters">
                 { side(false, words::FEATURED.to_string()) }
                 { side(true, words::all_stories(all.iter().filter(|one| one.is_story()).count())) }
-                <button class="plain" onclick={actions.clicking(write)}>{ words::WRITE_STORY.spoken() }</button>
-                <input type="search" value={(*query).clone()} placeholder={words::SEARCH_HINT.spoken()} aria-label={words::SEARCH.spoken()} {oninput} />
+                <button class="plain" onclick={actions.clicking(write)}>
+                    { words::WRITE_STORY.spoken() }
+                </button>
+                <input
+                    type="search"
+                    value={(*query).clone()}
+                    placeholder={words::SEARCH_HINT.spoken()}
+                    aria-label={words::SEARCH.spoken()}
+                    {oninput}
+                />
             </div>
             { if all.is_empty() { within("p", "quiet", words::SCENARIOS_WAIT) } else if is_list { list(&actions, all, &wanted) } else { cards(all) } }
         </div>
@@ -93,7 +101,12 @@ fn list(actions: &Actions, all: &[Scenario], wanted: &str) -> Html {
     if matches(format!("{} {}", words::SANDBOX, words::SANDBOX_SAYS)) {
         let open = actions.changing(|| PageEvent::Open(Card::Sandbox));
         parts.push(within("h2", "", words::FOR_READERS));
-        parts.push(html! { <button class="row" onclick={open}>{ within("b", "", words::SANDBOX) }{ within("span", "says", words::SANDBOX_SAYS) }</button> });
+        parts.push(html! {
+            <button class="row" onclick={open}>
+                { within("b", "", words::SANDBOX) }
+                { within("span", "says", words::SANDBOX_SAYS) }
+            </button>
+        });
     }
     if parts.is_empty() {
         within("p", "quiet", words::NO_MATCH)

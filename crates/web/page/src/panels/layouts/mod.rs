@@ -55,14 +55,24 @@ pub(crate) fn draw(actions: &Actions, page: &Page, motion: &SharedMotion) -> (&'
             _ => ("story", story::story(actions, page, motion)),
         },
         Layout::Course => {
-            let map = html! { <course::Course scenarios={page.scenarios.clone()} finished={page.finished.clone()} /> };
+            let map = html! {
+                <course::Course
+                    scenarios={page.scenarios.clone()}
+                    finished={page.finished.clone()}
+                />
+            };
             ("gallery", html! { <>{ super::notices::notices(actions, page) }{ map }</> })
         }
         Layout::Gallery { shows_all } => {
             let notices = super::notices::notices(actions, page);
             (
                 "gallery",
-                html! { <>{ notices }<gallery::Gallery scenarios={page.scenarios.clone()} {shows_all} /></> },
+                html! {
+                    <>
+                        { notices }
+                        <gallery::Gallery scenarios={page.scenarios.clone()} {shows_all} />
+                    </>
+                },
             )
         }
     };
@@ -75,7 +85,9 @@ pub(crate) fn draw(actions: &Actions, page: &Page, motion: &SharedMotion) -> (&'
         html! {
             <div key="top" class={classes!(has_room.then_some("one-line"), folded)}>
                 <TopBar ..topbar::Props::of(page) />
-                if name == "workbench" { { super::timebar::time_bar(actions, page) } }
+                if name == "workbench" {
+                    { super::timebar::time_bar(actions, page) }
+                }
             </div>
         }
     };
@@ -92,7 +104,15 @@ pub(crate) fn draw(actions: &Actions, page: &Page, motion: &SharedMotion) -> (&'
             .map(|_| "editing"),
         needs_large_cluster(page).then_some("large-cluster")
     );
-    (name, html! { <>{ top }<main key={name} {class} data-task={task}>{ inside }</main></> })
+    (
+        name,
+        html! {
+            <>
+                { top }
+                <main key={name} {class} data-task={task}>{ inside }</main>
+            </>
+        },
+    )
 }
 
 /// Whether votes, or the sides of a large partition, are drawn in the small cluster picture.
@@ -106,10 +126,16 @@ fn needs_large_cluster(page: &Page) -> bool {
 fn missing(page: &Page, why: &Phrase) -> Html {
     html! {
         <>
-            if !page.is_embedded { <TopBar key="top" ..topbar::Props::of(page) /> }
-            <main key="missing">
+            if !page.is_embedded {
+                <TopBar key="top" ..topbar::Props::of(page) />
+            }
+            <main
+                key="missing"
+            >
                 <p role="alert">{ why.html() }</p>
-                <button class="strong" onclick={|_| browser::reload()}>{ words::RELOAD.html() }</button>
+                <button class="strong" onclick={|_| browser::reload()}>
+                    { words::RELOAD.html() }
+                </button>
             </main>
         </>
     }
@@ -120,7 +146,15 @@ fn starting(page: &Page) -> Html {
     let is_coming = page.worker == Worker::Starting
         || page.navigation.is_loading
         || page.storage.as_ref().and_then(words::storage_notice).is_none();
-    html! { <section class="stage">if is_coming { <Starting /> } else { <p class="empty" /> }</section> }
+    html! {
+        <section class="stage">
+            if is_coming {
+                <Starting />
+            } else {
+                <p class="empty" />
+            }
+        </section>
+    }
 }
 
 /// A first visit has its cluster within ten seconds, even on a slow machine.
@@ -141,7 +175,9 @@ fn Starting() -> Html {
             { words::STARTING.html() }
             if *is_slow {
                 <span role="alert">{ words::STARTING_SLOWLY.html() }</span>
-                <button class="strong" onclick={|_| browser::reload()}>{ words::RELOAD.html() }</button>
+                <button class="strong" onclick={|_| browser::reload()}>
+                    { words::RELOAD.html() }
+                </button>
             }
         </p>
     }

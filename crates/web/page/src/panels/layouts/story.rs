@@ -65,7 +65,12 @@ pub(super) fn story(actions: &Actions, page: &Page, motion: &SharedMotion) -> Ht
     html! {
         <>
             { notices(actions, page) }
-            <Effects title={words::story_title(&narration.title)} {is_split} has_test={is_there && panel == CRASH_TEST} shown={(page.story.clone(), scene.server.clone())} />
+            <Effects
+                title={words::story_title(&narration.title)}
+                {is_split}
+                has_test={is_there && panel == CRASH_TEST}
+                shown={(page.story.clone(), scene.server.clone())}
+            />
             { steps(actions, &page.story, narration) }
             <section class="say" id={SENTENCE} tabindex="-1" data-hidden={hidden.clone()}>
                 <div aria-live="polite" onpointerover={|event| sentence::point(&event)}>
@@ -79,7 +84,14 @@ pub(super) fn story(actions: &Actions, page: &Page, motion: &SharedMotion) -> Ht
                 </div>
                 { buttons(actions, page, narration, is_there) }
             </section>
-            <section class="worlds" data-panel={panel.to_owned()} data-hidden={hidden} data-focus={focus} data-asking={is_asking.to_string()} data-arrived={is_there.to_string()}>
+            <section
+                class="worlds"
+                data-panel={panel.to_owned()}
+                data-hidden={hidden}
+                data-focus={focus}
+                data-asking={is_asking.to_string()}
+                data-arrived={is_there.to_string()}
+            >
                 { two_runs.unwrap_or_else(|| one_run(actions, page, scene, motion, (panel, staging))) }
                 { violation }
             </section>
@@ -101,7 +113,9 @@ fn one_run(
         return html! {
             <section class="server whole">
                 <div class="server-body">
-                    if let Some(props) = over_time::Props::of(page) { <OverTime ..props /> }
+                    if let Some(props) = over_time::Props::of(page) {
+                        <OverTime ..props />
+                    }
                 </div>
             </section>
         };
@@ -115,19 +129,42 @@ fn one_run(
         let class = classes!("server", test.is_none().then_some("whole"));
         return html! {
             <>
-                if let Some(props) = test { <Grid ..props /> }
-                <section {class} aria-label={server.name.clone()} tabindex="0">
+                if let Some(props) = test {
+                    <Grid ..props />
+                }
+                <section
+                    {class}
+                    aria-label={server.name.clone()}
+                    tabindex="0"
+                >
                     { storage::tabs::draw(actions, EngineText::of(page.engine), scene, server.node) }
-                    if let Some(props) = storage::Props::of(page) { <Storage ..props /> }
+                    if let Some(props) = storage::Props::of(page) {
+                        <Storage ..props />
+                    }
                 </section>
             </>
         };
     }
     html! {
         <>
-            if has_cluster { <ClusterDiagram scene={scene.clone()} motion={motion.clone()} selected={page.selected} card={page.picked_card().cloned()} purpose={Purpose::Story(Box::new(staging))} /> }
+            if has_cluster {
+                <ClusterDiagram
+                    scene={scene.clone()}
+                    motion={motion.clone()}
+                    selected={page.selected}
+                    card={page.picked_card().cloned()}
+                    purpose={Purpose::Story(Box::new(staging))}
+                />
+            }
             if panel == "console" {
-                <section class="server"><Console transcript={page.console.clone()} clients={scene.clients.clone()} playing=true is_story=true /></section>
+                <section class="server">
+                    <Console
+                        transcript={page.console.clone()}
+                        clients={scene.clients.clone()}
+                        playing=true
+                        is_story=true
+                    />
+                </section>
             } else if has_panel {
                 <Server ..server::Props::of(page) />
             }
@@ -143,12 +180,21 @@ fn steps(actions: &Actions, story: &Story, narration: &NarrationView) -> Html {
         let word = word.map(|(word, sentence)| words::introduced(word, sentence));
         html! {
             <li class={(step <= story.step).then_some("been")}>
-                <button tabindex="-1" aria-current={(step == story.step).then_some("step")} aria-label={words::step(step)} {onclick}><i /></button>
+                <button
+                    tabindex="-1"
+                    aria-current={(step == story.step).then_some("step")}
+                    aria-label={words::step(step)}
+                    {onclick}
+                >
+                    <i />
+                </button>
                 <span>{ word }</span>
             </li>
         }
     };
-    html! { <ol class="way" aria-label={words::STEPS.spoken()}>{ for (1..=narration.of).map(step) }</ol> }
+    html! {
+        <ol class="way" aria-label={words::STEPS.spoken()}>{ for (1..=narration.of).map(step) }</ol>
+    }
 }
 
 /// Draws what to watch during an animation: the `meanwhile` text, or else the next step's own.
@@ -197,8 +243,12 @@ fn step(actions: &Actions, page: &Page, scene: &ViewModel, narration: &Narration
     };
     html! {
         <>
-            if below.is_empty() && !narration.cause.is_empty() { <p class="cause">{ words::story(&narration.cause) }</p> }
-            <h2>{ sentence(page, scene, &text, word.is_some()) }</h2>
+            if below.is_empty() && !narration.cause.is_empty() {
+                <p class="cause">{ words::story(&narration.cause) }</p>
+            }
+            <h2>
+                { sentence(page, scene, &text, word.is_some()) }
+            </h2>
             { around("div", "answers", below) }
         </>
     }

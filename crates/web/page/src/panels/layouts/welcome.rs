@@ -69,20 +69,40 @@ fn lab(actions: &Actions, page: &Page, scene: &ViewModel, motion: &SharedMotion)
     let is_untouched = stopped.is_empty() && scene.nodes.iter().all(|node| node.boots == 1);
     let fault = |class, label: String, verb: &'static str, node: Option<Node>| {
         let onclick = node.map(|node| actions.playing_on(verb, node));
-        html! { <button {class} aria-disabled={onclick.is_none().then_some("true")} {onclick}>{ label }</button> }
+        html! {
+            <button {class} aria-disabled={onclick.is_none().then_some("true")} {onclick}>
+                { label }
+            </button>
+        }
     };
     let (down, has_quorum) =
         (stopped.first().map(|(node, _)| *node), 2 * stopped.len() < scene.nodes.len());
     let crash = if down.is_some() { words::CRASH_ANOTHER } else { words::CRASH_LEADER };
     html! {
         <>
-            <FirstWrite is_due={is_playing && is_untouched && scene.trail.is_none() && scene.leader.is_some()} />
-            <ClusterDiagram scene={scene.clone()} motion={motion.clone()} purpose={Purpose::Welcome { has_labels: is_untouched && scene.leader.is_some() }} />
+            <FirstWrite
+                is_due={is_playing && is_untouched && scene.trail.is_none() && scene.leader.is_some()}
+            />
+            <ClusterDiagram
+                scene={scene.clone()}
+                motion={motion.clone()}
+                purpose={Purpose::Welcome { has_labels: is_untouched && scene.leader.is_some() }}
+            />
             <footer>
                 <p class="phase" aria-live="polite">{ caption(scene, is_untouched) }</p>
-                if let Some(node) = down { { fault("big strong restart", words::restart(node), "restart", Some(node)) } }
-                if has_quorum { { fault("big strong crash", crash.to_string(), "crash", scene.leader) } }
-                <button class="big" disabled={scene.leader.is_none() && has_quorum} onclick={actions.clicking(write)}>{ words::WRITE_KEY.spoken() }</button>
+                if let Some(node) = down {
+                    { fault("big strong restart", words::restart(node), "restart", Some(node)) }
+                }
+                if has_quorum {
+                    { fault("big strong crash", crash.to_string(), "crash", scene.leader) }
+                }
+                <button
+                    class="big"
+                    disabled={scene.leader.is_none() && has_quorum}
+                    onclick={actions.clicking(write)}
+                >
+                    { words::WRITE_KEY.spoken() }
+                </button>
                 { action_button(actions, Possible::on(page), Action::Play, "big plain pause", if is_playing { words::PAUSE } else { words::PLAY }) }
             </footer>
         </>
@@ -128,8 +148,12 @@ fn side(page: &Page) -> Html {
     let server = page.in_panel().map(|server| server.node);
     html! {
         <section class="keeps">
-            <header><h2>{ server.map(words::inside_of) }</h2></header>
-            if let Some(props) = storage::Props::of(page) { <Storage ..props /> }
+            <header>
+                <h2>{ server.map(words::inside_of) }</h2>
+            </header>
+            if let Some(props) = storage::Props::of(page) {
+                <Storage ..props />
+            }
         </section>
     }
 }

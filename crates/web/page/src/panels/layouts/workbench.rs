@@ -24,7 +24,12 @@ use crate::panels::timebar::time_bar;
 
 pub(super) fn workbench(actions: &Actions, page: &Page, motion: &SharedMotion) -> Html {
     let cluster = (page.view() == Some(View::Cluster)).then(|| diagram(page, motion));
-    let inside = html! { <>{ stages(page) }<Server {cluster} ..server::Props::of(page) /></> };
+    let inside = html! {
+        <>
+            { stages(page) }
+            <Server {cluster} ..server::Props::of(page) />
+        </>
+    };
     let parts = [
         notices(actions, page),
         stage(page, motion),
@@ -71,8 +76,12 @@ fn stage(page: &Page, motion: &SharedMotion) -> Html {
             { cover.unwrap_or_default() }
             <div class="play-cluster" hidden={is_hidden}>
                 { title.map(|props| html! { <RunTitle ..props /> }).unwrap_or_default() }
-                if !page.is_embedded { <Client ..client::Props::of(page) /> }
-                if !is_hidden { { cluster_and_steps(page, motion) } }
+                if !page.is_embedded {
+                    <Client ..client::Props::of(page) />
+                }
+                if !is_hidden {
+                    { cluster_and_steps(page, motion) }
+                }
             </div>
         </>
     }
@@ -86,7 +95,9 @@ fn cluster_and_steps(page: &Page, motion: &SharedMotion) -> Html {
             } else {
                 { diagram(page, motion) }
             }
-            if let Some(props) = servers::Props::of(page).filter(|_| page.is_embedded) { <ServerActions ..props /> }
+            if let Some(props) = servers::Props::of(page).filter(|_| page.is_embedded) {
+                <ServerActions ..props />
+            }
             { steps::Props::of(page).map(|props| html! { <StepList ..props /> }).unwrap_or_default() }
         </>
     }

@@ -54,17 +54,23 @@ pub(super) fn Axis(props: &Props) -> Html {
     html! {
         <footer>
             <div class="servers" role="group" aria-label={words::SERVERS.spoken()}>
-                if has_servers { { for props.servers.iter().map(|node| server(&actions, chart, *node)) } }
+                if has_servers {
+                    { for props.servers.iter().map(|node| server(&actions, chart, *node)) }
+                }
             </div>
             <div class="plot times" ref={place} aria-hidden="true">
                 <svg>{ for ticks.map(tick) }</svg>
-                if let Some(at_ns) = props.pointed_ns { <span>{ words::clock(at_ns) }</span> }
+                if let Some(at_ns) = props.pointed_ns {
+                    <span>{ words::clock(at_ns) }</span>
+                }
             </div>
             <div class="choices">
                 if chart.is_zoomed() {
                     { button("", words::WHOLE_RUN, actions.changing(|| PageEvent::OverTime(Choice::Zoom(None)))) }
                 }
-                if !props.is_story && props.timeline.branches.len() > 1 { { dashed(&actions, props) } }
+                if !props.is_story && props.timeline.branches.len() > 1 {
+                    { dashed(&actions, props) }
+                }
             </div>
         </footer>
     }
@@ -74,10 +80,16 @@ fn server(actions: &Actions, chart: &Chart, node: Node) -> Html {
     let lag = chart.view.lags.iter().find(|(own, _)| *own == node).map(|(_, lag)| *lag);
     let label = lag.map(|lag| words::behind(node, lag, chart.is_raft));
     html! {
-        <button aria-pressed={(node == chart.view.node).to_string()} aria-label={label.clone()} title={label}
-            onclick={actions.changing(move || PageEvent::Select(node))}>
+        <button
+            aria-pressed={(node == chart.view.node).to_string()}
+            aria-label={label.clone()}
+            title={label}
+            onclick={actions.changing(move || PageEvent::Select(node))}
+        >
             { node.to_string() }
-            if let Some(lag) = lag { <small class="undecided">{ format!("−{}", count(lag)) }</small> }
+            if let Some(lag) = lag {
+                <small class="undecided">{ format!("−{}", count(lag)) }</small>
+            }
         </button>
     }
 }
@@ -95,6 +107,8 @@ fn dashed(actions: &Actions, props: &Props) -> Html {
     });
     let nothing = option("", words::NOT_DASHED.spoken(), shown.is_none());
     html! {
-        <select aria-label={words::DASHED.spoken()} {onchange}>{ for [nothing].into_iter().chain(choices) }</select>
+        <select aria-label={words::DASHED.spoken()} {onchange}>
+            { for [nothing].into_iter().chain(choices) }
+        </select>
     }
 }

@@ -49,25 +49,47 @@ pub(super) fn LaneRow(props: &Props) -> Html {
         Callback::from(move |_| is_unfolded.set(!*is_unfolded))
     };
     html! {
-        <section class={classes!("size-lane", lane.class(), props.is_dimmed.then_some("dimmed"))} data-lane={lane.id()}>
+        <section
+            class={classes!("size-lane", lane.class(), props.is_dimmed.then_some("dimmed"))}
+            data-lane={lane.id()}
+        >
             <header>
                 if let Some(panel) = lane.panel().filter(|_| !props.is_story) {
-                    <h3><button class="plain" onclick={actions.clicking(move |actions| open(actions, panel))}>
-                        { name.html() }
-                    </button></h3>
+                    <h3>
+                        <button
+                            class="plain"
+                            onclick={actions.clicking(move |actions| open(actions, panel))}
+                        >
+                            { name.html() }
+                        </button>
+                    </h3>
                 } else {
                     <h3>{ name.html() }</h3>
                 }
-                <p><b>{ large }</b>{ " " }<small>{ small }</small></p>
-                if let Some(note) = note { <small>{ note.html() }</small> }
+                <p>
+                    <b>{ large }</b>
+                    { " " }
+                    <small>{ small }</small>
+                </p>
+                if let Some(note) = note {
+                    <small>{ note.html() }</small>
+                }
                 if !settings.is_empty() {
-                    <button class="unfold" aria-expanded={is_unfolded.to_string()} onclick={unfold}>
+                    <button
+                        class="unfold"
+                        aria-expanded={is_unfolded.to_string()}
+                        onclick={unfold}
+                    >
                         { words::SETTINGS.html() }
                     </button>
                 }
-                if lane == Lane::Database && !props.is_story { { remedies(&actions, chart.view.node) } }
+                if lane == Lane::Database && !props.is_story {
+                    { remedies(&actions, chart.view.node) }
+                }
             </header>
-            <div class="plot"><Plot {lane} chart={chart.clone()} /></div>
+            <div class="plot">
+                <Plot {lane} chart={chart.clone()} />
+            </div>
             <div class={classes!("knobs", is_unfolded.then_some("unfolded"))}>
                 { for settings.iter().map(|setting| knob(&actions, props, setting)) }
             </div>

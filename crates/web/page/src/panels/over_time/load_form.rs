@@ -45,8 +45,14 @@ pub(super) fn LoadForm(&Props { load }: &Props) -> Html {
     };
     let number = |field: NodeRef, limit: fn(SteadyLoad) -> u32, label: Option<Text>| {
         html! {
-            <input ref={field} type="number" required=true aria-label={label.map(Text::spoken)}
-                min={limit(SteadyLoad::MIN).to_string()} max={limit(SteadyLoad::MAX).to_string()} />
+            <input
+                ref={field}
+                type="number"
+                required=true
+                aria-label={label.map(Text::spoken)}
+                min={limit(SteadyLoad::MIN).to_string()}
+                max={limit(SteadyLoad::MAX).to_string()}
+            />
         }
     };
     let units = words::UNITS.map(|(seconds, name)| {
@@ -63,14 +69,20 @@ pub(super) fn LoadForm(&Props { load }: &Props) -> Html {
         <section class="load-form" aria-label={words::FORM.spoken()}>
             <header>
                 <h3>{ words::FORM.html() }</h3>
-                <button class="plain" onclick={actions.changing(|| PageEvent::OverTime(Choice::Form(false)))}>
+                <button
+                    class="plain"
+                    onclick={actions.changing(|| PageEvent::OverTime(Choice::Form(false)))}
+                >
                     { CLOSE.html() }
                 </button>
             </header>
             <form {onsubmit}>
                 <label>{ number(rate, |it| it.rate, None) }{ words::RATE.html() }</label>
                 <label>{ number(keys, |it| it.keys, None) }{ words::KEY_COUNT.html() }</label>
-                <label>{ number(value, |it| it.value_bytes, None) }{ words::VALUE_BYTES.html() }</label>
+                <label>
+                    { number(value, |it| it.value_bytes, None) }
+                    { words::VALUE_BYTES.html() }
+                </label>
                 <span>
                     { number(duration, |it| it.seconds, Some(words::DURATION)) }
                     <select ref={unit} aria-label={words::UNIT.spoken()}>{ for units }</select>

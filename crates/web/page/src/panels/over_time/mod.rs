@@ -163,19 +163,44 @@ pub(crate) fn OverTime(props: &Props) -> Html {
         let is_dimmed = !props.focused.is_empty() && !is_named(&props.focused);
         html! {
             if !is_named(&props.hidden) {
-                <LaneRow lane={*lane} chart={chart.clone()} {pointed_ns} {is_dimmed} is_story={props.is_story}
-                    has_settings={props.has_settings} branch={props.timeline.on} />
+                <LaneRow
+                    lane={*lane}
+                    chart={chart.clone()}
+                    {pointed_ns}
+                    {is_dimmed}
+                    is_story={props.is_story}
+                    has_settings={props.has_settings}
+                    branch={props.timeline.on}
+                />
             }
         }
     };
     html! {
-        <div class="over-time" ref={place} role="group" tabindex="0"
-            aria-label={words::KEYS.spoken()} data-growing={chart.view.is_growing.to_string()}
-            {onpointerdown} {onpointermove} {onpointerup} onpointercancel={&onpointerleave} {onpointerleave} {onkeydown}>
+        <div
+            class="over-time"
+            ref={place}
+            role="group"
+            tabindex="0"
+            aria-label={words::KEYS.spoken()}
+            data-growing={chart.view.is_growing.to_string()}
+            {onpointerdown}
+            {onpointermove}
+            {onpointerup}
+            onpointercancel={&onpointerleave}
+            {onpointerleave}
+            {onkeydown}
+        >
             { for chart.lanes.iter().map(lane) }
-            <Axis chart={chart.clone()} servers={props.servers.clone()} timeline={props.timeline.clone()}
-                {pointed_ns} is_story={props.is_story} />
-            if let Some(load) = props.form { <LoadForm {load} /> }
+            <Axis
+                chart={chart.clone()}
+                servers={props.servers.clone()}
+                timeline={props.timeline.clone()}
+                {pointed_ns}
+                is_story={props.is_story}
+            />
+            if let Some(load) = props.form {
+                <LoadForm {load} />
+            }
         </div>
     }
 }

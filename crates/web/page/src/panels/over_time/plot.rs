@@ -79,10 +79,16 @@ pub(super) fn Plot(&Props { lane, ref chart }: &Props) -> Html {
             <svg role="img" aria-label={outline}>
                 <path class="grid" d={grid(&scale)} />
                 <path class="area" d={area} />
-                if let Some((_, level)) = limit { <path class="limit" d={format!("M0 {:.1}H{width}", scale.y(level))} /> }
-                if view.dashed.is_some() { <path class="was" d={dashed.paths(&scale).0} /> }
+                if let Some((_, level)) = limit {
+                    <path class="limit" d={format!("M0 {:.1}H{width}", scale.y(level))} />
+                }
+                if view.dashed.is_some() {
+                    <path class="was" d={dashed.paths(&scale).0} />
+                }
                 <path class="curve" d={line} />
-                if inner.is_some() { <path class="outer" d={own.paths(&scale).0} /> }
+                if inner.is_some() {
+                    <path class="outer" d={own.paths(&scale).0} />
+                }
                 { marks }
                 { for labels.drawn }
             </svg>
@@ -136,8 +142,12 @@ fn marks(lane: Lane, chart: &Chart, labels: &mut Labels<'_>) -> Html {
         let is_selected = cause.at_ns == chart.now_ns;
         let is_fault = matches!(cause.kind, CauseKind::Crash | CauseKind::Quota);
         html! {
-            <circle class={classes!(is_selected.then_some("on"), is_fault.then_some("fault"))}
-                cx={format!("{x:.1}")} cy={format!("{y:.1}")} r={if is_selected { "6" } else { "3.5" }} />
+            <circle
+                class={classes!(is_selected.then_some("on"), is_fault.then_some("fault"))}
+                cx={format!("{x:.1}")}
+                cy={format!("{y:.1}")}
+                r={if is_selected { "6" } else { "3.5" }}
+            />
         }
     };
     chart.marks().into_iter().filter(|cause| lane.has_mark(cause)).map(mark).collect()
@@ -177,7 +187,9 @@ impl Labels<'_> {
             (left + 3.0, "start")
         };
         self.drawn.push(html! {
-            <text {class} x={format!("{x:.0}")} y={format!("{y:.0}")} text-anchor={anchor}>{ text }</text>
+            <text {class} x={format!("{x:.0}")} y={format!("{y:.0}")} text-anchor={anchor}>
+                { text }
+            </text>
         });
     }
 }

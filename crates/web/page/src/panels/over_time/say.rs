@@ -48,8 +48,13 @@ pub(crate) fn Say(Props { chart }: &Props) -> Html {
                  help: phrase::Text,
                  word: phrase::Text| {
         html! {
-            <button {class} aria-disabled={to_ns.is_none().to_string()} aria-keyshortcuts={action.row().shortcut()}
-                title={help.spoken()} onclick={actions.running(action)}>
+            <button
+                {class}
+                aria-disabled={to_ns.is_none().to_string()}
+                aria-keyshortcuts={action.row().shortcut()}
+                title={help.spoken()}
+                onclick={actions.running(action)}
+            >
                 <span>{ word.html() }</span>
             </button>
         }

@@ -75,7 +75,16 @@ pub(crate) fn Client(Props { stored, server, choices }: &Props) -> Html {
         }
     };
     let field = |place: &NodeRef, label: phrase::Text| {
-        html! { <input ref={place} aria-label={label.spoken()} autocomplete="off" autocapitalize="off" autocorrect="off" spellcheck="false" /> }
+        html! {
+            <input
+                ref={place}
+                aria-label={label.spoken()}
+                autocomplete="off"
+                autocapitalize="off"
+                autocorrect="off"
+                spellcheck="false"
+            />
+        }
     };
     let [key_name, value_name] = play::fields(engine.facts.consensus);
     let of_both = |task: fn(String, String) -> Task| {
@@ -98,14 +107,23 @@ pub(crate) fn Client(Props { stored, server, choices }: &Props) -> Html {
     html! {
         <div class="play-client" role="group" aria-label={inside::CLIENT.spoken()}>
             <form onsubmit={write}>
-                { field(&key, key_name) }{ "=" }{ field(&value, value_name) }
+                { field(&key, key_name) }
+                { "=" }
+                { field(&value, value_name) }
                 <button class="strong">{ play::WRITE.html() }</button>
             </form>
             <button onclick={of_key(Task::Read)}>{ play::READ.html() }</button>
-            <button title={play::WRITE_MANY_TITLE.spoken()} onclick={of_key(Task::WriteMany)}>{ play::WRITE_MANY.html() }</button>
+            <button title={play::WRITE_MANY_TITLE.spoken()} onclick={of_key(Task::WriteMany)}>
+                { play::WRITE_MANY.html() }
+            </button>
             { menu("client-menu", "", Some(play::MORE_CLIENT), "•••".into(), more) }
             if let Some(node) = server {
-                <p class="pinned">{ play::talks_to(*node) }<button onclick={actions.dispatching(|_| PageEvent::Prompt(None))}>{ play::TALK_TO_LEADER.html() }</button></p>
+                <p class="pinned">
+                    { play::talks_to(*node) }
+                    <button onclick={actions.dispatching(|_| PageEvent::Prompt(None))}>
+                        { play::TALK_TO_LEADER.html() }
+                    </button>
+                </p>
             }
         </div>
     }

@@ -47,7 +47,13 @@ pub(crate) fn Finding(Props { test, .. }: &Props) -> Html {
     let actions = use_actions();
     html! {
         <section class="play-stages crash-finding">
-            <p class="sentence" aria-live="polite" aria-busy={test.grid.conclusion.is_none().to_string()}>{ sentence(test) }</p>
+            <p
+                class="sentence"
+                aria-live="polite"
+                aria-busy={test.grid.conclusion.is_none().to_string()}
+            >
+                { sentence(test) }
+            </p>
             <p class="call">{ test.faults.join(" · ") }</p>
             <div class="next">{ watch(&actions, test) }</div>
         </section>
@@ -64,7 +70,15 @@ fn sentence(test: &CrashTestView) -> Html {
 }
 
 fn watch(actions: &Actions, test: &CrashTestView) -> Html {
-    html! { <button class="strong" disabled={test.selected.is_none()} onclick={actions.clicking(crash_test::watch)}>{ words::WATCH.html() }</button> }
+    html! {
+        <button
+            class="strong"
+            disabled={test.selected.is_none()}
+            onclick={actions.clicking(crash_test::watch)}
+        >
+            { words::WATCH.html() }
+        </button>
+    }
 }
 
 #[component]
@@ -101,7 +115,11 @@ pub(crate) fn Grid(Props { test, servers, selected, is_story }: &Props) -> Html 
             single.is_none().then(|| rows.iter().filter_map(|at| grid.rows[*at].node).collect());
         html! {
             <>
-                if grid.rows_before_reply == Some(rows[0]) { <tr class="reply"><th colspan="4">{ words::REPLY.html() }</th></tr> }
+                if grid.rows_before_reply == Some(rows[0]) {
+                    <tr class="reply">
+                        <th colspan="4">{ words::REPLY.html() }</th>
+                    </tr>
+                }
                 <tr>
                     <th scope="row">{ operation(&actions, grid, &grid.rows[rows[0]], servers) }</th>
                     { for CrashMode::ALL.map(|mode| cell(&actions, test, rows, mode)) }
@@ -110,27 +128,53 @@ pub(crate) fn Grid(Props { test, servers, selected, is_story }: &Props) -> Html 
         }
     };
     html! {
-        <section class="crash-test" aria-label={words::TEST.spoken()} data-done={grid.conclusion.is_some().to_string()}>
+        <section
+            class="crash-test"
+            aria-label={words::TEST.spoken()}
+            data-done={grid.conclusion.is_some().to_string()}
+        >
             <header>
-                <h2 tabindex="-1"><b>{ words::HEADING.html() }</b>{ " " }<code title={grid.action.clone()}>{ &grid.action }</code></h2>
+                <h2 tabindex="-1">
+                    <b>{ words::HEADING.html() }</b>
+                    { " " }
+                    <code title={grid.action.clone()}>{ &grid.action }</code>
+                </h2>
                 { victims(&actions, grid, servers) }
                 { if *is_story { watch(&actions, test) } else { button("", words::CLOSE, actions.sending(Command::CrashTest(CrashTestAct::Close))) } }
             </header>
             <div class="rows">
                 <table>
                     <thead>
-                        <tr><td>if can_fold { { fold_switch(&is_unfolded, grid.rows.len()) } }</td><th colspan="3" scope="colgroup">{ words::UNSYNCED.html() }</th></tr>
-                        <tr><th scope="col">{ words::fails_before(single) }</th>{ for CrashMode::ALL.map(heading) }</tr>
+                        <tr>
+                            <td>
+                                if can_fold {
+                                    { fold_switch(&is_unfolded, grid.rows.len()) }
+                                }
+                            </td>
+                            <th colspan="3" scope="colgroup">{ words::UNSYNCED.html() }</th>
+                        </tr>
+                        <tr>
+                            <th scope="col">{ words::fails_before(single) }</th>
+                            { for CrashMode::ALL.map(heading) }
+                        </tr>
                     </thead>
                     <tbody>{ for lines.iter().map(line) }</tbody>
                 </table>
             </div>
             <footer>
-                if has_finding { <p class="found" aria-live="polite">{ sentence(test) }</p> }
-                if let Some(difference) = &grid.difference { <p class="undecided">{ "† " }{ difference.html() }</p> }
+                if has_finding {
+                    <p class="found" aria-live="polite">{ sentence(test) }</p>
+                }
+                if let Some(difference) = &grid.difference {
+                    <p class="undecided">{ "† " }{ difference.html() }</p>
+                }
                 { for grid.notices.iter().map(|notice| html! { <p class="undecided">{ notice.html() }</p> }) }
-                if !has_finding { <p>{ words::HINT.html() }{ " " }{ words::count(grid) }</p> }
-                if servers.len() > 1 && !*is_story { { disks(&actions, servers, *selected) } }
+                if !has_finding {
+                    <p>{ words::HINT.html() }{ " " }{ words::count(grid) }</p>
+                }
+                if servers.len() > 1 && !*is_story {
+                    { disks(&actions, servers, *selected) }
+                }
             </footer>
         </section>
     }
@@ -138,7 +182,11 @@ pub(crate) fn Grid(Props { test, servers, selected, is_story }: &Props) -> Html 
 
 fn fold_switch(is_unfolded: &UseStateHandle<bool>, rows: usize) -> Html {
     let state = is_unfolded.clone();
-    html! { <button class="link" onclick={move |_| state.set(!*state)}>{ words::fold(**is_unfolded, rows) }</button> }
+    html! {
+        <button class="link" onclick={move |_| state.set(!*state)}>
+            { words::fold(**is_unfolded, rows) }
+        </button>
+    }
 }
 
 /// Scrolls only the rows, and not the page around them.
@@ -172,7 +220,11 @@ fn victims(actions: &Actions, grid: &CrashGrid, servers: &[Node]) -> Html {
 fn disks(actions: &Actions, servers: &[Node], selected: Option<Node>) -> Html {
     let disk = |&node: &Node| {
         let onclick = actions.changing(move || PageEvent::Select(node));
-        html! { <button aria-pressed={(selected == Some(node)).to_string()} {onclick}>{ node.to_string() }</button> }
+        html! {
+            <button aria-pressed={(selected == Some(node)).to_string()} {onclick}>
+                { node.to_string() }
+            </button>
+        }
     };
     html! { <p class="disks">{ words::DISK_OF.html() }{ for servers.iter().map(disk) }</p> }
 }
@@ -187,9 +239,19 @@ fn operation(
     let text = row.operation.spoken();
     let words = html! {
         <span>
-            if let Some(servers) = servers { <span class="server-name">{ words::servers_can(servers) }{ " " }</span> }
-            if let Some((before, after)) = text.split_once(words::FSYNC) { { before }<b>{ words::FSYNC }</b>{ after } } else { { &text } }
-            if row.is_extra { <small>{ words::EXTRA.html() }</small> }
+            if let Some(servers) = servers {
+                <span class="server-name">{ words::servers_can(servers) }{ " " }</span>
+            }
+            if let Some((before, after)) = text.split_once(words::FSYNC) {
+                { before }
+                <b>{ words::FSYNC }</b>
+                { after }
+            } else {
+                { &text }
+            }
+            if row.is_extra {
+                <small>{ words::EXTRA.html() }</small>
+            }
         </span>
     };
     let Some(name) = &row.fsync else { return words };
@@ -197,7 +259,12 @@ fn operation(
     let others = grid.skipped.iter().filter(|other| *other != name).cloned();
     let onclick =
         reopening(actions, grid.only, others.chain(checked.then(|| name.clone())).collect());
-    html! { <label title={words::switch_title(name)}><input type="checkbox" {checked} {onclick} />{ words }</label> }
+    html! {
+        <label title={words::switch_title(name)}>
+            <input type="checkbox" {checked} {onclick} />
+            { words }
+        </label>
+    }
 }
 
 /// Draws the cell of a line. It stands for the selected row if the line has it, and otherwise for its first row.
@@ -217,8 +284,19 @@ fn cell(actions: &Actions, test: &CrashTestView, rows: &[usize], mode: CrashMode
     let onclick = actions.sending(Command::CrashTest(CrashTestAct::Select((row, mode))));
     html! {
         <td {class}>
-            <button aria-pressed={(test.selected == Some((row, mode))).to_string()} title={format!("{} ({})", cell.sentence.spoken(), cell.detail.spoken())} {onclick}>
-                <b>{ mark }{ shortened(&cell.read.spoken(), READ_CHARS) }{ cell.differs.then_some(" †") }</b>if has_detail { <small>{ cell.detail.html() }</small> }
+            <button
+                aria-pressed={(test.selected == Some((row, mode))).to_string()}
+                title={format!("{} ({})", cell.sentence.spoken(), cell.detail.spoken())}
+                {onclick}
+            >
+                <b>
+                    { mark }
+                    { shortened(&cell.read.spoken(), READ_CHARS) }
+                    { cell.differs.then_some(" †") }
+                </b>
+                if has_detail {
+                    <small>{ cell.detail.html() }</small>
+                }
             </button>
         </td>
     }

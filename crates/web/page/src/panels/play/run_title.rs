@@ -45,10 +45,18 @@ pub(crate) fn RunTitle(Props { title, summary, state }: &Props) -> Html {
             if !title.is_empty() || !summary.is_empty() {
                 <p class="sender">
                     <small>{ words::SENDER_SAYS.html() }</small>
-                    <bdi><b>{ title }</b>{ " " }{ summary }</bdi>
+                    <bdi>
+                        <b>{ title }</b>
+                        { " " }
+                        { summary }
+                    </bdi>
                 </p>
             }
-            <p role="status">{ state.map(|state| state.html()) }</p>
+            <p
+                role="status"
+            >
+                { state.map(|state| state.html()) }
+            </p>
         </div>
     }
 }

@@ -35,7 +35,9 @@ pub(crate) fn ServerList(Props { servers }: &Props) -> Html {
         html! {
             <li key={node.0}>
                 <button {onclick}>
-                    { role_inline(part) }<b>{ words::inside_of(node) }</b><span>{ engine.part(part).html() }</span>
+                    { role_inline(part) }
+                    <b>{ words::inside_of(node) }</b>
+                    <span>{ engine.part(part).html() }</span>
                 </button>
             </li>
         }

@@ -77,19 +77,33 @@ pub(crate) fn ServerActions(props: &Props) -> Html {
     // The remedies keep the end of the row, so that a late click does not cut the power of another server.
     html! {
         <div class="acts" role="group" aria-label={node.to_string()} ref={group} tabindex="-1">
-            if has_peers { { action_button(&actions, possible, Action::Partition, "", partition) } }
+            if has_peers {
+                { action_button(&actions, possible, Action::Partition, "", partition) }
+            }
             // The key lets the focus go from the menu to *Restart all servers*.
-            <span class="crash-control" key={u8::from(is_up || are_others_up)}>
+            <span
+                class="crash-control"
+                key={u8::from(is_up || are_others_up)}
+            >
                 if is_up {
-                    <button class="cut" title={words::CRASH_TITLE.spoken()}
-                        aria-keyshortcuts={Action::Crash.row().shortcut()} onclick={crash}>
-                        { words::CRASH.html() }<small aria-hidden="true">{ node.to_string() }</small>
+                    <button
+                        class="cut"
+                        title={words::CRASH_TITLE.spoken()}
+                        aria-keyshortcuts={Action::Crash.row().shortcut()}
+                        onclick={crash}
+                    >
+                        { words::CRASH.html() }
+                        <small aria-hidden="true">{ node.to_string() }</small>
                     </button>
                 }
                 { menu("server-menu", class, Some(words::MORE_SERVER), label, items(&actions, props, has_peers)) }
             </span>
-            if are_several_down { { button(if are_all_down { "strong" } else { "" }, play::RESTART_ALL, restart_all) } }
-            if let Some((node, remedy)) = stopped { { way_back(&actions, node, remedy, !are_all_down) } }
+            if are_several_down {
+                { button(if are_all_down { "strong" } else { "" }, play::RESTART_ALL, restart_all) }
+            }
+            if let Some((node, remedy)) = stopped {
+                { way_back(&actions, node, remedy, !are_all_down) }
+            }
         </div>
     }
 }

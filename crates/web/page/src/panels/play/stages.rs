@@ -54,10 +54,16 @@ pub(crate) fn Stages(Props { action, situation, moves, stopped }: &Props) -> Htm
     let (at, stage) = action.stage.as_ref().map(|(at, stage)| (*at, stage)).unzip();
     let name = |(own, name): (usize, &Phrase)| {
         html! {
-            <li><button class={classes!((Some(own) < at).then_some("done"))} aria-current={(Some(own) == at).then_some("step")}
-                title={play::GO_TO_STAGE.spoken()} onclick={actions.sending(Command::Go(Move::Stage(own)))}>
-                { name.html() }
-            </button></li>
+            <li>
+                <button
+                    class={classes!((Some(own) < at).then_some("done"))}
+                    aria-current={(Some(own) == at).then_some("step")}
+                    title={play::GO_TO_STAGE.spoken()}
+                    onclick={actions.sending(Command::Go(Move::Stage(own)))}
+                >
+                    { name.html() }
+                </button>
+            </li>
         }
     };
     let is_about_stage =
@@ -79,10 +85,17 @@ pub(crate) fn Stages(Props { action, situation, moves, stopped }: &Props) -> Htm
         ActionView { .. } => play::situation(*situation).into(),
     };
     let bar = html! {
-        <section class="play-stages" aria-label={play::STAGES.spoken()} data-action={action.number.to_string()} data-over={action.is_over.to_string()}>
+        <section
+            class="play-stages"
+            aria-label={play::STAGES.spoken()}
+            data-action={action.number.to_string()}
+            data-over={action.is_over.to_string()}
+        >
             <ol>
                 { for action.names.iter().enumerate().map(name) }
-                if action.names.is_empty() && moves.is_none() { <Ahead /> }
+                if action.names.is_empty() && moves.is_none() {
+                    <Ahead />
+                }
             </ol>
             <p class="sentence" aria-live="polite">{ said }</p>
             if let Some(offer) = action.offer.clone() {
@@ -92,23 +105,45 @@ pub(crate) fn Stages(Props { action, situation, moves, stopped }: &Props) -> Htm
             } else {
                 <CallLine {call} />
             }
-            if !action.dropped.is_empty() { <p class="dropped" role="status">{ play::dropped(&action.dropped) }</p> }
+            if !action.dropped.is_empty() {
+                <p class="dropped" role="status">{ play::dropped(&action.dropped) }</p>
+            }
             <div class="next" ref={next} tabindex="-1">
                 if action.can_test {
-                    <button class="test" title={words::crash_test::TEST_TITLE.spoken()} onclick={actions.clicking(|actions| crash_test::open(actions, CrashOptions::default()))}>{ words::crash_test::TEST.html() }</button>
+                    <button
+                        class="test"
+                        title={words::crash_test::TEST_TITLE.spoken()}
+                        onclick={actions.clicking(|actions| crash_test::open(actions, CrashOptions::default()))}
+                    >
+                        { words::crash_test::TEST.html() }
+                    </button>
                 }
             </div>
         </section>
     };
-    html! { <>{ bar }if let Some(props) = moves.clone() { <Moves ..props /> }</> }
+    html! {
+        <>
+            { bar }
+            if let Some(props) = moves.clone() {
+                <Moves ..props />
+            }
+        </>
+    }
 }
 
 fn offer_buttons(actions: &Actions, offer: Offer) -> Html {
     let label = offer.button.html();
     html! {
         <>
-            <button class="strong" onclick={actions.clicking(move |actions| actions.accept(offer.clone()))}>{ label }</button>
-            <button onclick={actions.sending(Command::DeclineOffer)}>{ words::CANCEL.html() }</button>
+            <button
+                class="strong"
+                onclick={actions.clicking(move |actions| actions.accept(offer.clone()))}
+            >
+                { label }
+            </button>
+            <button onclick={actions.sending(Command::DeclineOffer)}>
+                { words::CANCEL.html() }
+            </button>
         </>
     }
 }
@@ -119,7 +154,13 @@ fn Ahead() -> Html {
     let names = play::write_stages(use_engine().facts.consensus);
     names
         .iter()
-        .map(|name| html! { <li aria-hidden="true"><span>{ name.html() }</span></li> })
+        .map(|name| {
+            html! {
+                <li aria-hidden="true">
+                    <span>{ name.html() }</span>
+                </li>
+            }
+        })
         .collect()
 }
 
@@ -134,7 +175,15 @@ pub(super) fn emphasized(sentence: &Phrase, write: Option<&Label>) -> Html {
     let split = write.and_then(|label| Some((label, text.split_once(&label.to_string())?)));
     match split {
         Some((label, (before, after))) => {
-            html! { <>{ before }<b><bdi>{ halves(label).concat() }</bdi></b>{ after }</> }
+            html! {
+                <>
+                    { before }
+                    <b>
+                        <bdi>{ halves(label).concat() }</bdi>
+                    </b>
+                    { after }
+                </>
+            }
         }
         None => text.as_str().into(),
     }
@@ -157,6 +206,10 @@ fn CallLine(props: &CallProps) -> Html {
     let (href, title) =
         found.as_ref().map(|it| (it.address.clone(), play::source_at(&it.tag))).unzip();
     html! {
-        <p class="call"><a {href} {title} target="_blank" rel="noreferrer">{ function }</a>{ format!("({arguments}) · ") }{ branch.html() }</p>
+        <p class="call">
+            <a {href} {title} target="_blank" rel="noreferrer">{ function }</a>
+            { format!("({arguments}) · ") }
+            { branch.html() }
+        </p>
     }
 }

@@ -89,7 +89,14 @@ pub(super) fn Form(Props { drafts, form, branch, note }: &Props) -> Html {
     let on_act = send.reform(|act| vec![act]);
     let fields = match form.clone() {
         StepsForm::Step(form) => {
-            html! { <StepFields {form} draft={draft.to_vec()} note={note.clone()} on_act={on_act.clone()} /> }
+            html! {
+                <StepFields
+                    {form}
+                    draft={draft.to_vec()}
+                    note={note.clone()}
+                    on_act={on_act.clone()}
+                />
+            }
         }
         StepsForm::Insert(step) => html! {
             <>
@@ -102,12 +109,18 @@ pub(super) fn Form(Props { drafts, form, branch, note }: &Props) -> Html {
     html! {
         <form class="step-form" ref={element} {onsubmit} {oninput}>
             <div class="step-fields">{ fields }</div>
-            if !draft.is_empty() { <p class="step-warning">{ steps::DRAFT.html() }</p> }
-            if let Some(why) = &*error { <p class="step-warning broken" role="alert">{ why.html() }</p> }
+            if !draft.is_empty() {
+                <p class="step-warning">{ steps::DRAFT.html() }</p>
+            }
+            if let Some(why) = &*error {
+                <p class="step-warning broken" role="alert">{ why.html() }</p>
+            }
             <div class="step-buttons">
                 <button>{ steps::DONE.html() }</button>
                 if error.is_some() || !draft.is_empty() || !matches!(form, StepsForm::Step(_)) {
-                    <button type="button" onclick={on_act.reform(|_| StepsAct::Close)}>{ words::CANCEL.html() }</button>
+                    <button type="button" onclick={on_act.reform(|_| StepsAct::Close)}>
+                        { words::CANCEL.html() }
+                    </button>
                 }
             </div>
         </form>
@@ -197,10 +210,16 @@ fn StepFields(StepProps { form, draft, note, on_act }: &StepProps) -> Html {
     html! {
         <>
             { server(form, &on_change).unwrap_or_else(|| form.commands.iter().enumerate().map(command).collect()) }
-            if !form.moments.is_empty() { { moment(form, &on_change) } }
-            <Field label={steps::ADD_NOTE} placeholder={steps::ADD_NOTE.spoken()}
-                text={note.clone().unwrap_or_default()} prose_max={RunRow::NOTE_MAX}
-                on_input={on_act.reform(move |text| StepsAct::Note(step, text))} />
+            if !form.moments.is_empty() {
+                { moment(form, &on_change) }
+            }
+            <Field
+                label={steps::ADD_NOTE}
+                placeholder={steps::ADD_NOTE.spoken()}
+                text={note.clone().unwrap_or_default()}
+                prose_max={RunRow::NOTE_MAX}
+                on_input={on_act.reform(move |text| StepsAct::Note(step, text))}
+            />
         </>
     }
 }
@@ -232,12 +251,18 @@ fn moment(form: &StepForm, on_change: &Callback<StepChange>) -> Html {
     };
     let nudge = |word: phrase::Text, to: Option<usize>| {
         let (is_disabled, onclick) = (to.is_none().to_string(), filtered(&choose, move |_| to));
-        html! { <button type="button" aria-disabled={is_disabled} {onclick}>{ word.html() }</button> }
+        html! {
+            <button type="button" aria-disabled={is_disabled} {onclick}>{ word.html() }</button>
+        }
     };
     html! {
         <>
             { steps::AT.html() }
-            <select class="grows" aria-label={steps::MOMENT.spoken()} onchange={choose.reform(|event| chosen(&event))}>
+            <select
+                class="grows"
+                aria-label={steps::MOMENT.spoken()}
+                onchange={choose.reform(|event| chosen(&event))}
+            >
                 { for form.moments.iter().enumerate().map(choice) }
             </select>
             <p>{ steps::moment(step, form.was.as_ref()) }</p>
@@ -259,12 +284,22 @@ fn SettingFields(SettingProps { settings }: &SettingProps) -> Html {
     let (key, text) = settings.get(*at).cloned().unwrap_or_default();
     html! {
         <>
-            <select class="mono grows" aria-label={steps::SETTING.spoken()} onchange={move |it| at.set(chosen(&it))}>
+            <select
+                class="mono grows"
+                aria-label={steps::SETTING.spoken()}
+                onchange={move |it| at.set(chosen(&it))}
+            >
                 { for settings.iter().map(|(own, _)| option(own, own, *own == key)) }
             </select>
-            <Field key={key.clone()} label={steps::NEW_VALUE} placeholder={steps::DEFAULT.spoken()} {text} />
+            <Field
+                key={key.clone()}
+                label={steps::NEW_VALUE}
+                placeholder={steps::DEFAULT.spoken()}
+                {text}
+            />
             <p>
-                { steps::SETTINGS_HINT.html() }{ " " }
+                { steps::SETTINGS_HINT.html() }
+                { " " }
                 <a href={steps::SETTINGS_PAGE} target="_blank">{ steps::ABOUT_SETTINGS.html() }</a>
             </p>
         </>

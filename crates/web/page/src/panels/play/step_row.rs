@@ -36,33 +36,52 @@ pub(super) fn Row(Props { row, branch, is_later, is_current, open }: &Props) -> 
     if let Some(nth) = row.left_out {
         let put_back = editing(&actions, *branch, StepsAct::Change(StepChange::PutBack(nth)));
         return html! {
-            <li class="left-out"><s>{ words(row) }</s>{ outcome(row) }{ button("", steps::PUT_BACK, put_back) }</li>
+            <li class="left-out">
+                <s>{ words(row) }</s>
+                { outcome(row) }
+                { button("", steps::PUT_BACK, put_back) }
+            </li>
         };
     }
     let Some(step) = row.step else {
         if row.is_setting() {
-            return html! { <li class="setting differs"><span>{ words(row) }</span>{ outcome(row) }</li> };
+            return html! {
+                <li class="setting differs">
+                    <span>{ words(row) }</span>
+                    { outcome(row) }
+                </li>
+            };
         }
         let reason = row.reason.as_ref().filter(|_| *is_current);
         return html! {
             <li class={classes!("then", tone(row), later)}>
                 { row.text.spoken() }
-                if let Some(reason) = reason { <p class="reason">{ with_code(&reason.spoken()) }</p> }
+                if let Some(reason) = reason {
+                    <p class="reason">{ with_code(&reason.spoken()) }</p>
+                }
             </li>
         };
     };
     let onclick = actions.sending(Command::Go(Move::Step(step)));
     let noted = row.note.is_some().then_some("noted");
     html! {
-        <li class={classes!(later, noted, open.is_some().then_some("open"), row.was.is_some().then_some("differs"))}>
+        <li
+            class={classes!(later, noted, open.is_some().then_some("open"), row.was.is_some().then_some("differs"))}
+        >
             <button aria-current={open.is_some().then_some("step")} {onclick}>
                 <span class="step-number">{ step + 1 }</span>
                 <span class="step-text">{ words(row) }</span>
-                if let Some(mark) = &row.mark { <span class="step-mark">{ mark.spoken() }</span> }
+                if let Some(mark) = &row.mark {
+                    <span class="step-mark">{ mark.spoken() }</span>
+                }
                 { outcome(row) }
             </button>
-            if let Some(warning) = &row.warning { <p class="step-warning">{ warning.spoken() }</p> }
-            if let Some(open) = open.clone() { <Details {step} branch={*branch} note={row.note.clone()} {open} /> }
+            if let Some(warning) = &row.warning {
+                <p class="step-warning">{ warning.spoken() }</p>
+            }
+            if let Some(open) = open.clone() {
+                <Details {step} branch={*branch} note={row.note.clone()} {open} />
+            }
         </li>
     }
 }
@@ -85,8 +104,15 @@ fn Details(&DetailsProps { step, branch, ref note, ref open }: &DetailsProps) ->
     let writer = if open.is_shared { steps::AUTHORS_NOTE } else { steps::NOTE };
     html! {
         <>
-            if let Some(note) = note { <p class="step-note"><small>{ writer.html() }</small><bdi>{ note }</bdi></p> }
-            <div class="step-buttons">
+            if let Some(note) = note {
+                <p class="step-note">
+                    <small>{ writer.html() }</small>
+                    <bdi>{ note }</bdi>
+                </p>
+            }
+            <div
+                class="step-buttons"
+            >
                 { button("edit", steps::EDIT, StepsAct::OpenStep(step)) }
                 if open.can_change {
                     { button("", steps::LEAVE_OUT, StepsAct::Change(StepChange::LeaveOut(step))) }
@@ -102,7 +128,15 @@ fn words(row: &RunRow) -> Html {
     let text = row.text.spoken();
     match row.subject.as_ref().and_then(|subject| Some((subject, text.rsplit_once(subject)?))) {
         Some((subject, (before, after))) => {
-            html! { <>{ before }<code><bdi>{ subject }</bdi></code>{ after }</> }
+            html! {
+                <>
+                    { before }
+                    <code>
+                        <bdi>{ subject }</bdi>
+                    </code>
+                    { after }
+                </>
+            }
         }
         None => text.as_str().into(),
     }

@@ -58,9 +58,13 @@ pub(crate) fn StepList(&Props { ref steps, is_shared, is_folded, possible }: &Pr
                 <h2>{ steps::STEPS.html() }</h2>
                 if *count > 0 {
                     <small>{ steps::position(*current, *count) }</small>
-                    if *count > 1 { { button("plain", steps::FROM_START, to_start) } }
+                    if *count > 1 {
+                        { button("plain", steps::FROM_START, to_start) }
+                    }
                 }
-                <Unfold {is_folded} />
+                <Unfold
+                    {is_folded}
+                />
                 { action_button(&actions, possible, Action::Undo, "plain undo", words::play::UNDO) }
             </header>
             { comparison(&actions, steps, is_raft) }
@@ -70,13 +74,19 @@ pub(crate) fn StepList(&Props { ref steps, is_shared, is_folded, possible }: &Pr
                         { steps::earlier(listed.start) }
                     </button>
                 }
-                <ol aria-label={steps::STEPS.spoken()}>{ draw_rows(steps, is_shared, &drafts) }</ol>
+                <ol
+                    aria-label={steps::STEPS.spoken()}
+                >
+                    { draw_rows(steps, is_shared, &drafts) }
+                </ol>
                 if listed.end < *count {
                     <button class="plain step-fold" onclick={list_from(listed.end)}>
                         { steps::later(count - listed.end) }
                     </button>
                 }
-                if *count == 0 { <p class="step-hint">{ steps::HINT.html() }</p> }
+                if *count == 0 {
+                    <p class="step-hint">{ steps::HINT.html() }</p>
+                }
             </div>
         </section>
     }
@@ -108,7 +118,12 @@ fn Unfold(&UnfoldProps { is_folded }: &UnfoldProps) -> Html {
         }
     });
     html! {
-        <button ref={button} class="plain unfold" aria-expanded={(!is_folded).to_string()} {onclick}>
+        <button
+            ref={button}
+            class="plain unfold"
+            aria-expanded={(!is_folded).to_string()}
+            {onclick}
+        >
             { if is_folded { steps::UNFOLD } else { steps::FOLD }.html() }
         </button>
     }
@@ -134,7 +149,16 @@ fn draw_rows(steps: &StepsView, is_shared: bool, drafts: &Drafts) -> Html {
         let is_open = row.step.is_some() && row.step == current;
         let open = is_open.then(|| open.clone());
         let is_current = step == current;
-        html! { <Row {key} row={row.clone()} branch={steps.branch} is_later={step > current} {is_current} {open} /> }
+        html! {
+            <Row
+                {key}
+                row={row.clone()}
+                branch={steps.branch}
+                is_later={step > current}
+                {is_current}
+                {open}
+            />
+        }
     });
     rows.collect()
 }
@@ -152,9 +176,15 @@ fn comparison(actions: &Actions, steps: &StepsView, is_raft: bool) -> Html {
     html! {
         <div class="edit-summary">
             <b role="status">{ said }</b>
-            if steps.counterpart.is_some() { { button("", word, editing(actions, steps.branch, StepsAct::Switch)) } }
-            if let Some(effect) = effect { <p class="effect">{ starred(&words::over_time::effect(effect, is_raft)) }</p> }
-            if let Some(last) = last.and_then(steps::last_request) { <p>{ last }</p> }
+            if steps.counterpart.is_some() {
+                { button("", word, editing(actions, steps.branch, StepsAct::Switch)) }
+            }
+            if let Some(effect) = effect {
+                <p class="effect">{ starred(&words::over_time::effect(effect, is_raft)) }</p>
+            }
+            if let Some(last) = last.and_then(steps::last_request) {
+                <p>{ last }</p>
+            }
         </div>
     }
 }
@@ -197,8 +227,13 @@ pub(crate) fn Moves(&MoveProps { has_previous, has_next, is_main }: &MoveProps) 
     let actions = use_actions();
     let button = |action: Action, class: Classes, is_possible: bool, word: phrase::Text| {
         html! {
-            <button {class} aria-disabled={(!is_possible).to_string()} aria-keyshortcuts={action.row().shortcut()}
-                title={action.row().help.spoken()} onclick={actions.running(action)}>
+            <button
+                {class}
+                aria-disabled={(!is_possible).to_string()}
+                aria-keyshortcuts={action.row().shortcut()}
+                title={action.row().help.spoken()}
+                onclick={actions.running(action)}
+            >
                 <span>{ word.html() }</span>
             </button>
         }

@@ -83,18 +83,33 @@ pub(crate) fn Editor(props: &Props) -> Html {
     html! {
         <>
             <p>
-                { about.html() }{ " " }
+                { about.html() }
+                { " " }
                 <a href={words::STORY_GUIDE.1} target="_blank">{ words::STORY_GUIDE.0.html() }</a>
             </p>
             <Replacements {saved} has_run={props.has_run} />
-            <textarea ref={place.clone()} class="mono" rows="18" spellcheck="false" aria-label={words::AS_TEXT.spoken()}
-                aria-invalid={refusal.is_some().to_string()} oninput={write} value={draft.to_string()} />
+            <textarea
+                ref={place.clone()}
+                class="mono"
+                rows="18"
+                spellcheck="false"
+                aria-label={words::AS_TEXT.spoken()}
+                aria-invalid={refusal.is_some().to_string()}
+                oninput={write}
+                value={draft.to_string()}
+            />
             <div class="offers">{ for offers.iter().map(offered) }</div>
-            if let Some(warning) = saved.and_then(warning) { <p class="fatal" role="alert">{ warning.html() }</p> }
-            if let Some(refusal) = &*refusal { <p class="fatal" role="alert">{ refusal.html() }</p> }
+            if let Some(warning) = saved.and_then(warning) {
+                <p class="fatal" role="alert">{ warning.html() }</p>
+            }
+            if let Some(refusal) = &*refusal {
+                <p class="fatal" role="alert">{ refusal.html() }</p>
+            }
             <div class="choices">
                 <button class="strong" onclick={run(false)}>{ words::TEXT_RUN.html() }</button>
-                <button onclick={run(true)} title={words::TEXT_TO_HERE_TITLE.spoken()}>{ words::TEXT_TO_HERE.html() }</button>
+                <button onclick={run(true)} title={words::TEXT_TO_HERE_TITLE.spoken()}>
+                    { words::TEXT_TO_HERE.html() }
+                </button>
                 <button onclick={save}>{ words::TEXT_SAVE.html() }</button>
             </div>
         </>
@@ -133,7 +148,9 @@ fn Replacements(props: &ReplacementsProps) -> Html {
                 None => draft::discard(actions),
             }
         });
-        html! { <button {onclick}>{ if is_asked { words::REPLACE_DRAFT } else { word }.html() }</button> }
+        html! {
+            <button {onclick}>{ if is_asked { words::REPLACE_DRAFT } else { word }.html() }</button>
+        }
     };
     let discard = if props.saved == Some(Saved::OtherText) {
         Some(words::OPEN_SAVED_DRAFT)

@@ -124,7 +124,9 @@ fn row(
     let key = format!("{place} {variant:?}");
     html! {
         <key={key}>
-            <dt><label for={id}>{ name.html() }</label></dt>
+            <dt>
+                <label for={id}>{ name.html() }</label>
+            </dt>
             <dd>
                 if options.len() > 1 {
                     <select {id} onchange={change}>

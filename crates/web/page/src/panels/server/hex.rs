@@ -38,21 +38,45 @@ pub(crate) fn Record(props: &Props) -> Html {
         Callback::from(move |field: Option<usize>| lit.set(field))
     };
     html! {
-        <div class="record" tabindex="0" role="region" aria-label={words::BYTES.spoken()}
-            onkeydown={moving(piece, props.pick.clone())}>
+        <div
+            class="record"
+            tabindex="0"
+            role="region"
+            aria-label={words::BYTES.spoken()}
+            onkeydown={moving(piece, props.pick.clone())}
+        >
             <h3>
                 { &piece.kind }
                 <span class="quiet">{ words::extent(piece.length, piece.offset) }</span>
                 if let Some((found, is_right)) = props.crc {
-                    <span class="quiet">{ "crc " }<span class="mono">{ format!("{found:08x} ") }</span>{ crc(is_right) }</span>
+                    <span class="quiet">
+                        { "crc " }
+                        <span class="mono">{ format!("{found:08x} ") }</span>
+                        { crc(is_right) }
+                    </span>
                 }
             </h3>
-            <p class={classes!("tag", piece.damage.is_some().then_some("damaged"))}>{ piece.damage.as_ref().unwrap_or(&piece.summary).html() }</p>
-            <Bytes from={piece.offset} bytes={piece.bytes.clone()} fields={piece.fields.clone()}
-                flipped={props.flipped.clone()} pick={props.pick.clone()} lit={*lit} light={light.clone()} />
+            <p class={classes!("tag", piece.damage.is_some().then_some("damaged"))}>
+                { piece.damage.as_ref().unwrap_or(&piece.summary).html() }
+            </p>
+            <Bytes
+                from={piece.offset}
+                bytes={piece.bytes.clone()}
+                fields={piece.fields.clone()}
+                flipped={props.flipped.clone()}
+                pick={props.pick.clone()}
+                lit={*lit}
+                light={light.clone()}
+            />
             { for props.flipped.iter().map(|at| html! { <p class="tag damaged">{ words::flipped_byte(*at) }</p> }) }
-            if (piece.bytes.len() as u64) < piece.length { <p class="tag">{ words::first_bytes(piece.bytes.len()) }</p> }
-            <Fields fields={piece.fields.clone()} lit={*lit} {light} />
+            if (piece.bytes.len() as u64) < piece.length {
+                <p class="tag">{ words::first_bytes(piece.bytes.len()) }</p>
+            }
+            <Fields
+                fields={piece.fields.clone()}
+                lit={*lit}
+                {light}
+            />
         </div>
     }
 }
@@ -103,8 +127,11 @@ pub(crate) fn Bytes(props: &BytesProps) -> Html {
     use_language();
     let cells: Vec<Cell> = cells(props);
     html! {
-        <div class={classes!("hex", props.pick.is_some().then_some("pickable"))} role="img"
-            aria-label={words::bytes(props.bytes.len())}>
+        <div
+            class={classes!("hex", props.pick.is_some().then_some("pickable"))}
+            role="img"
+            aria-label={words::bytes(props.bytes.len())}
+        >
             { for cells.chunks(LINE).enumerate().map(|(n, line)| html! {
                 <div class="hex-row">
                     if line.iter().any(|cell| cell.starts_sector) { <span class="boundary">{ words::SECTOR_BOUNDARY.html() }</span> }
@@ -160,11 +187,16 @@ impl Cell {
         let onclick = props.pick.as_ref().map(|(_, pick)| pick.reform(move |_| offset));
         let shade = field.map(|field| (field % 2).to_string());
         html! {
-            <span class={classes!("byte", picked, self.lit.then_some("lit"), self.is_flipped.then_some("flipped"),
+            <span
+                class={classes!("byte", picked, self.lit.then_some("lit"), self.is_flipped.then_some("flipped"),
                 self.starts_sector.then_some("sector"), field.is_none().then_some("padding"))}
-                data-shade={shade} {onclick}
+                data-shade={shade}
+                {onclick}
                 onmouseenter={Callback::from(move |_| enter.emit(field))}
-                onmouseleave={Callback::from(move |_| leave.emit(None))}>{ text }</span>
+                onmouseleave={Callback::from(move |_| leave.emit(None))}
+            >
+                { text }
+            </span>
         }
     }
 }
@@ -194,15 +226,28 @@ fn Fields(props: &FieldsProps) -> Html {
     let one = |(n, field): (usize, &Field)| {
         let (enter, leave) = (props.light.clone(), props.light.clone());
         html! {
-            <tr class={classes!((props.lit == Some(n)).then_some("lit"))}
+            <tr
+                class={classes!((props.lit == Some(n)).then_some("lit"))}
                 onmouseenter={Callback::from(move |_| enter.emit(Some(n)))}
-                onmouseleave={Callback::from(move |_| leave.emit(None))}>
-                <td>{ &field.name }</td><td>{ field.content() }if field.ok == Some(false) { { " ✗ " }{ words::WRONG } }</td>
+                onmouseleave={Callback::from(move |_| leave.emit(None))}
+            >
+                <td>{ &field.name }</td>
+                <td>
+                    { field.content() }
+                    if field.ok == Some(false) {
+                        { " ✗ " }
+                        { words::WRONG }
+                    }
+                </td>
                 <td>{ format!("{}–{}", field.start, field.end.saturating_sub(1)) }</td>
             </tr>
         }
     };
-    html! { <table class="fields"><tbody>{ for props.fields.iter().enumerate().map(one) }</tbody></table> }
+    html! {
+        <table class="fields">
+            <tbody>{ for props.fields.iter().enumerate().map(one) }</tbody>
+        </table>
+    }
 }
 
 /// Draws the mark for a valid or invalid checksum.

@@ -128,7 +128,9 @@ pub(crate) fn Server(props: &Props) -> Html {
             <section class="server" aria-label={words::over_time::TITLE.spoken()}>
                 { head }
                 <div id={storage::PANEL_ID} class="server-body" data-tab="over-time" tabindex="-1">
-                    if let Some(props) = props.over_time.clone() { <OverTime ..props /> }
+                    if let Some(props) = props.over_time.clone() {
+                        <OverTime ..props />
+                    }
                 </div>
             </section>
         };
@@ -138,8 +140,14 @@ pub(crate) fn Server(props: &Props) -> Html {
         return html! {
             <section class="server" aria-label={label}>
                 { head }
-                <div id={storage::PANEL_ID} class="server-body" data-tab="servers" role="group" tabindex="0"
-                    aria-label={label}>
+                <div
+                    id={storage::PANEL_ID}
+                    class="server-body"
+                    data-tab="servers"
+                    role="group"
+                    tabindex="0"
+                    aria-label={label}
+                >
                     <Comparison ..comparison />
                 </div>
             </section>
@@ -148,11 +156,24 @@ pub(crate) fn Server(props: &Props) -> Html {
     html! {
         <section class="server" aria-label={node.name.clone()}>
             { head }
-            <div id={storage::PANEL_ID} class="server-body" data-tab={tab.id()} role="group" tabindex="0" aria-label={engine.panel(tab).spoken()}>
+            <div
+                id={storage::PANEL_ID}
+                class="server-body"
+                data-tab={tab.id()}
+                role="group"
+                tabindex="0"
+                aria-label={engine.panel(tab).spoken()}
+            >
                 if let Condition::Failed { reason } = &node.condition {
-                    <p class="fatal"><b>{ "✖ " }{ words::EXITED }</b>{ " " }{ linked(&actions, node.node, &reason.into()) }</p>
+                    <p class="fatal">
+                        <b>{ "✖ " }{ words::EXITED }</b>
+                        { " " }
+                        { linked(&actions, node.node, &reason.into()) }
+                    </p>
                 }
-                if let Some(depth) = &props.depth { { inside(&actions, engine, props, node, depth) } }
+                if let Some(depth) = &props.depth {
+                    { inside(&actions, engine, props, node, depth) }
+                }
                 { source(tab.source(), DetailLevel::List) }
             </div>
         </section>
@@ -173,14 +194,23 @@ fn Pair(&PairProps { shown, is_story }: &PairProps) -> Html {
         name if panel == shown => html! { <h3>{ name.html() }</h3> },
         _ if !is_story || !engine.facts.inside.contains(&panel) => Html::default(),
         name => {
-            html! { <button class="plain" onclick={actions.changing(move || PageEvent::Show(panel))}>{ name.html() }</button> }
+            html! {
+                <button class="plain" onclick={actions.changing(move || PageEvent::Show(panel))}>
+                    { name.html() }
+                </button>
+            }
         }
     };
     html! { <div class="pair">{ title(Panel::Logs) }{ title(Panel::Messages) }</div> }
 }
 
 fn who(node: &NodeView) -> Html {
-    html! { <h2 class="who" data-name={node.name.clone()}>{ role_inline(Part::of(node)) }{ &node.name }</h2> }
+    html! {
+        <h2 class="who" data-name={node.name.clone()}>
+            { role_inline(Part::of(node)) }
+            { &node.name }
+        </h2>
+    }
 }
 
 fn inside(
@@ -193,21 +223,41 @@ fn inside(
     let tab = props.inspected.tab;
     match &depth.inside {
         _ if tab == Panel::Storage => {
-            html! { if let Some(props) = props.storage.clone() { <Storage ..props /> } }
+            html! {
+                if let Some(props) = props.storage.clone() {
+                    <Storage ..props />
+                }
+            }
         }
         _ if tab == Panel::Messages => html! {
             <div class="messages">
-                <header><Pair shown={tab} is_story={props.is_story} />{ messages::legend() }</header>
-                if let Some(props) = props.messages.clone() { <Messages ..props /> }
+                <header>
+                    <Pair shown={tab} is_story={props.is_story} />
+                    { messages::legend() }
+                </header>
+                if let Some(props) = props.messages.clone() {
+                    <Messages ..props />
+                }
             </div>
         },
         _ if tab == Panel::Logs => html! {
             if let Some(cluster) = props.logs.clone() {
-                <Logs {cluster} title={html! { <Pair shown={tab} is_story=true /> }} selected={node.node} />
+                <Logs
+                    {cluster}
+                    title={html! { <Pair shown={tab} is_story=true /> }}
+                    selected={node.node}
+                />
             }
         },
         _ if tab.is_box() => html! {
-            if let Some(storage) = props.storage.clone() { <OpenedBox {storage} inspected={props.inspected.clone()} node={node.clone()} depth={depth.clone()} /> }
+            if let Some(storage) = props.storage.clone() {
+                <OpenedBox
+                    {storage}
+                    inspected={props.inspected.clone()}
+                    node={node.clone()}
+                    depth={depth.clone()}
+                />
+            }
         },
         _ if Part::of(node) == Part::New && tab != Panel::Ensemble => empty(&[words::NOT_STARTED]),
         inside if tab == Panel::Recovery => match inside.recovery() {
@@ -230,5 +280,7 @@ pub(crate) fn without_memory(engine: &EngineText, node: &NodeView) -> Option<Htm
 }
 
 fn empty(why: &[Text]) -> Html {
-    html! { <div class="empty">{ for why.iter().map(|line| html! { <p>{ line.html() }</p> }) }</div> }
+    html! {
+        <div class="empty">{ for why.iter().map(|line| html! { <p>{ line.html() }</p> }) }</div>
+    }
 }

@@ -23,7 +23,13 @@ pub(super) fn draw(actions: &Actions, engine: &EngineText, props: &Props, node: 
         (props.inspected.tab, props.depth.as_ref().and_then(|depth| depth.storage.as_deref()));
     let step = |panel: Panel, name: Html, is_last: bool| {
         html! {
-            if is_last { { name } } else { <button class="link" onclick={going_to(actions, Detail::of(panel))}>{ name }</button> }
+            if is_last {
+                { name }
+            } else {
+                <button class="link" onclick={going_to(actions, Detail::of(panel))}>
+                    { name }
+                </button>
+            }
         }
     };
     let has_detail = props.inspected.has_detail();
@@ -34,7 +40,9 @@ pub(super) fn draw(actions: &Actions, engine: &EngineText, props: &Props, node: 
     let path = || {
         html! {
             <>
-                <h2 class="who">{ step(Panel::Storage, words::inside_of(node).into(), shown == Panel::Storage) }</h2>
+                <h2 class="who">
+                    { step(Panel::Storage, words::inside_of(node).into(), shown == Panel::Storage) }
+                </h2>
                 if shown != Panel::Storage {
                     <p class="crumb">{ step(shown, engine.panel(shown).html(), !has_detail) }</p>
                     if let Some(name) = view.filter(|_| has_detail).and_then(|view| detail(engine, view)) {
@@ -43,7 +51,10 @@ pub(super) fn draw(actions: &Actions, engine: &EngineText, props: &Props, node: 
                     { small_boxes(actions, engine, shown, view.and_then(|view| view.transfer)) }
                 }
                 if let Some(other) = props.unseen {
-                    <button class="plain follow" onclick={actions.changing(move || PageEvent::Follow(other))}>
+                    <button
+                        class="plain follow"
+                        onclick={actions.changing(move || PageEvent::Follow(other))}
+                    >
                         { words::steps::follow(other) }
                     </button>
                 }
@@ -82,14 +93,17 @@ pub(super) fn draw(actions: &Actions, engine: &EngineText, props: &Props, node: 
     let internals = compare.into_iter().chain(internals.map(choice)).collect();
     html! {
         <div class="server-head">
-            { title }<i class="spacer" />
+            { title }
+            <i class="spacer" />
             <>{ for others.map(other) }</>
             if current == View::OverTime {
                 { over_time_buttons(actions) }
             } else {
                 { menu("internals-menu", "internals", None, dropping(words::INTERNALS), internals) }
             }
-            if let Some(props) = props.controls.clone() { <ServerActions ..props /> }
+            if let Some(props) = props.controls.clone() {
+                <ServerActions ..props />
+            }
         </div>
     }
 }
@@ -99,7 +113,11 @@ fn over_time_buttons(actions: &Actions) -> Html {
     html! {
         <>
             { button("of-sizes", words::over_time::STEADY_LOAD, open_form) }
-            <button class="of-sizes" title={words::over_time::CSV_TITLE.spoken()} onclick={actions.clicking(Actions::save_metrics)}>
+            <button
+                class="of-sizes"
+                title={words::over_time::CSV_TITLE.spoken()}
+                onclick={actions.clicking(Actions::save_metrics)}
+            >
                 { words::over_time::CSV.html() }
             </button>
         </>
@@ -139,7 +157,19 @@ fn small_boxes(
             engine.panel(panel).spoken(),
             actions.changing(move || PageEvent::OpenDetail(Detail::of(panel))),
         );
-        html! { <button class={(active == Some(panel)).then_some("active")} aria-label={name} title={name} aria-pressed={(panel == shown).to_string()} {onclick} /> }
+        html! {
+            <button
+                class={(active == Some(panel)).then_some("active")}
+                aria-label={name}
+                title={name}
+                aria-pressed={(panel == shown).to_string()}
+                {onclick}
+            />
+        }
     };
-    html! { <div class="small-boxes" role="group" aria-label={disk::BOXES.spoken()}>{ for Panel::BOXES.map(one) }</div> }
+    html! {
+        <div class="small-boxes" role="group" aria-label={disk::BOXES.spoken()}>
+            { for Panel::BOXES.map(one) }
+        </div>
+    }
 }

@@ -50,7 +50,9 @@ pub(super) fn Recovery(props: &Props) -> Html {
                 <Steps recovery={recovery.clone()} shown={*number} />
                 <div class="step">
                     <p>{ &after.says }{ source(&after.source, DetailLevel::Name) }</p>
-                    if let Some(record) = &after.record { <Record piece={record.piece.clone()} crc={checksum(record)} /> }
+                    if let Some(record) = &after.record {
+                        <Record piece={record.piece.clone()} crc={checksum(record)} />
+                    }
                 </div>
             </div>
         </>
@@ -64,7 +66,14 @@ fn checksum(record: &WalRow) -> Option<(u32, bool)> {
 
 /// Draws a button that leads to another step.
 fn walk(actions: &Actions, word: Text, to: Option<u64>) -> Html {
-    html! { <button disabled={to.is_none()} onclick={actions.dispatching(move |_| PageEvent::PickStep(to))}>{ word.html() }</button> }
+    html! {
+        <button
+            disabled={to.is_none()}
+            onclick={actions.dispatching(move |_| PageEvent::PickStep(to))}
+        >
+            { word.html() }
+        </button>
+    }
 }
 
 #[derive(Properties, PartialEq)]
@@ -82,15 +91,29 @@ fn Steps(props: &StepsProps) -> Html {
     let step = |(number, step): (u64, &StepView)| {
         html! {
             <li key={number}>
-                <button data-kind={kind(step.kind)} aria-pressed={(number == props.shown).to_string()} title={step.says.to_string()}
+                <button
+                    data-kind={kind(step.kind)}
+                    aria-pressed={(number == props.shown).to_string()}
+                    title={step.says.to_string()}
                     tabindex={if number == stop { "0" } else { "-1" }}
-                    onclick={actions.dispatching(move |_| PageEvent::PickStep(Some(number)))}>{ step.says.to_string() }</button>
+                    onclick={actions.dispatching(move |_| PageEvent::PickStep(Some(number)))}
+                >
+                    { step.says.to_string() }
+                </button>
             </li>
         }
     };
     html! {
-        <Scroll class="wal-list" label={words::START_STEPS} total={recovery.total} first={recovery.first} rows={recovery.steps.len()}
-            at={props.shown} ask={actions.dispatching(PageEvent::Scroll)} onkeydown={|event: KeyboardEvent| go_along(&event)}>
+        <Scroll
+            class="wal-list"
+            label={words::START_STEPS}
+            total={recovery.total}
+            first={recovery.first}
+            rows={recovery.steps.len()}
+            at={props.shown}
+            ask={actions.dispatching(PageEvent::Scroll)}
+            onkeydown={|event: KeyboardEvent| go_along(&event)}
+        >
             <ol class="boot-steps">{ for (recovery.first..).zip(&recovery.steps).map(step) }</ol>
         </Scroll>
     }

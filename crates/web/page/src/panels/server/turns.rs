@@ -20,7 +20,9 @@ pub(super) fn draw(actions: &Actions, node: &NodeView, view: &LoopView) -> Html 
     html! {
         <div class="loop">
             <div class="picture-acts">
-                <button title={words::NEXT_TURN_TITLE.spoken()} onclick={next}>{ words::NEXT_TURN.html() }</button>
+                <button title={words::NEXT_TURN_TITLE.spoken()} onclick={next}>
+                    { words::NEXT_TURN.html() }
+                </button>
                 { within("span", "tag", words::indices(node.commit, node.applied, view.consistent_index)) }
                 { explained(&words::LOOP_EXPLAINED) }
             </div>

@@ -40,7 +40,11 @@ pub(crate) fn Both(props: &Props) -> Html {
         });
     });
     html! {
-        <section class="server whole both" tabindex="0" aria-label={engine.panel(crate::model::inspected::Panel::Storage).spoken()}>
+        <section
+            class="server whole both"
+            tabindex="0"
+            aria-label={engine.panel(crate::model::inspected::Panel::Storage).spoken()}
+        >
             { side(engine, Picture { setting: Setting::Paired, ..props.own.clone() }) }
             if let Some((engine, picture)) = (*other).clone() {
                 <ContextProvider<&'static EngineText> context={engine}>
@@ -53,7 +57,16 @@ pub(crate) fn Both(props: &Props) -> Html {
 
 fn side(engine: &EngineText, picture: Picture) -> Html {
     let motto = words::keeps_values(matches!(picture.view.state, StateView::Trees(_)));
-    html! { <div><h3><b>{ EngineText::name_of(engine.facts.name) }</b>{ " " }{ motto.html() }</h3><Storage ..picture /></div> }
+    html! {
+        <div>
+            <h3>
+                <b>{ EngineText::name_of(engine.facts.name) }</b>
+                { " " }
+                { motto.html() }
+            </h3>
+            <Storage ..picture />
+        </div>
+    }
 }
 
 async fn picture(

@@ -222,8 +222,12 @@ impl<'a> Canvas<'a> {
         html! {
             <div class="heading">
                 <h3>{ title }</h3>
-                if let Some(hint) = hint { <span class="purpose">{ hint.html() }</span> }
-                if let Some(size) = size { <span class="amount">{ size }</span> }
+                if let Some(hint) = hint {
+                    <span class="purpose">{ hint.html() }</span>
+                }
+                if let Some(size) = size {
+                    <span class="amount">{ size }</span>
+                }
                 { buttons }
             </div>
         }

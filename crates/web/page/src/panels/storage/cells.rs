@@ -55,8 +55,14 @@ pub(super) fn strip(
     contents: impl IntoIterator<Item = Html>,
     spans: &[u32],
 ) -> Html {
-    let cell = |(contents, span): (Html, &u32)| html! { <div data-span={span.to_string()}>{ contents }</div> };
-    html! { <div class={classes!("cells", class)}>{ for contents.into_iter().zip(spans).map(cell) }</div> }
+    let cell = |(contents, span): (Html, &u32)| {
+        html! { <div data-span={span.to_string()}>{ contents }</div> }
+    };
+    html! {
+        <div class={classes!("cells", class)}>
+            { for contents.into_iter().zip(spans).map(cell) }
+        </div>
+    }
 }
 
 /// Draws the markers of a strip, and a caption at its end if there is room for one.
@@ -65,7 +71,11 @@ pub(super) fn captions(markers: &[Marker], end: Option<&str>, spans: &[u32], wid
     let marker = |marker: &Marker| {
         let span: u32 =
             spans[std::mem::replace(&mut start, marker.cells)..marker.cells].iter().sum();
-        html! { <p class={classes!("marker", marker.class)} data-span={span.to_string()}>{ &marker.text }</p> }
+        html! {
+            <p class={classes!("marker", marker.class)} data-span={span.to_string()}>
+                { &marker.text }
+            </p>
+        }
     };
     let drawn: Html = markers.iter().map(marker).collect();
     let rest: u32 = spans[start..].iter().sum();
@@ -74,7 +84,9 @@ pub(super) fn captions(markers: &[Marker], end: Option<&str>, spans: &[u32], wid
     html! {
         <div class="cells captions">
             { drawn }
-            if let Some(text) = end { <p class="file-size" data-span={rest.to_string()}>{ text.to_owned() }</p> }
+            if let Some(text) = end {
+                <p class="file-size" data-span={rest.to_string()}>{ text.to_owned() }</p>
+            }
         </div>
     }
 }

@@ -63,8 +63,11 @@ fn copies<'a>(canvas: &Canvas<'a>, state: &Revisions) -> Vec<&'a DiskFile> {
 
 fn copy(file: &DiskFile) -> Html {
     html! {
-        <p class={classes!("disk-file", "line-above", look(file.mark))} title={file.path.clone()}
-            data-bytes={file.bytes.to_string()}>
+        <p
+            class={classes!("disk-file", "line-above", look(file.mark))}
+            title={file.path.clone()}
+            data-bytes={file.bytes.to_string()}
+        >
             <span class="file-name">{ short_name(file.name()) }</span>
             <span class="file-size">{ disk::file_state(file) }</span>
         </p>
@@ -77,9 +80,13 @@ fn metas(canvas: &Canvas<'_>, tree: &PageTree) -> Html {
     let meta = |page: MetaPage| {
         let class = classes!("tile", "flat", "meta", look(page.mark));
         html! {
-            <@{canvas.tag()} {class} data-page={page.id.to_string()}
-                onclick={canvas.opening(detail(PagePick::Id(page.id)))}>
-                <b>{ disk::meta(page, true) }</b><i>{ disk::meta_state(page, page == current).html() }</i>
+            <@{canvas.tag()}
+                {class}
+                data-page={page.id.to_string()}
+                onclick={canvas.opening(detail(PagePick::Id(page.id)))}
+            >
+                <b>{ disk::meta(page, true) }</b>
+                <i>{ disk::meta_state(page, page == current).html() }</i>
             </@>
         }
     };
@@ -108,7 +115,11 @@ fn root(canvas: &Canvas<'_>, tree: &PageTree, file: &DatabaseView) -> Html {
     }
     let before = tiles.is_empty().then(|| Cell {
         width: Width { least: 60.0, most: canvas.size.right },
-        contents: html! { <p class="tile run"><i>{ words::NO_ROWS.html() }</i></p> },
+        contents: html! {
+            <p class="tile run">
+                <i>{ words::NO_ROWS.html() }</i>
+            </p>
+        },
     });
     let around = Around {
         before,
@@ -119,7 +130,8 @@ fn root(canvas: &Canvas<'_>, tree: &PageTree, file: &DatabaseView) -> Html {
         <div class="root-page">
             if let Some(page) = page {
                 <p class="line-above">
-                    <b>{ disk::root_page(page.id) }</b><span>{ disk::below_root(page.count, below) }</span>
+                    <b>{ disk::root_page(page.id) }</b>
+                    <span>{ disk::below_root(page.count, below) }</span>
                 </p>
             }
             { rows(canvas, (canvas.size.right - PAGE_PADDING, false), |row| row.draw(&tiles, &around)) }
@@ -133,7 +145,8 @@ fn consistent_index(canvas: &Canvas<'_>, index: u64) -> Cell {
     let least = INDEX_WIDTH.least.max(code_ems(&index.to_string()) * LARGE + INSET);
     let contents = html! {
         <p {class} data-name={Reference::Entry(index).id()}>
-            <i>{ words::CONSISTENT_INDEX.html() }</i><code>{ index }</code>
+            <i>{ words::CONSISTENT_INDEX.html() }</i>
+            <code>{ index }</code>
         </p>
     };
     Cell { width: Width { least, ..INDEX_WIDTH }, contents }
@@ -151,8 +164,13 @@ pub(super) fn rows(
 }
 
 pub(super) fn alarm(canvas: &Canvas<'_>, state: &Revisions) -> Option<Html> {
-    state.quota?.has_alarm.then(|| html! {
-        <div class="alarm"><strong>{ disk::NO_SPACE.html() }</strong><div>{ buttons::way_out(canvas) }</div></div>
+    state.quota?.has_alarm.then(|| {
+        html! {
+            <div class="alarm">
+                <strong>{ disk::NO_SPACE.html() }</strong>
+                <div>{ buttons::way_out(canvas) }</div>
+            </div>
+        }
     })
 }
 
@@ -161,6 +179,12 @@ pub(super) fn problem(canvas: &Canvas<'_>, state: &Revisions) -> Option<Html> {
     let damage = state.tree.as_ref().and_then(|tree| tree.damage.as_ref());
     let is_expected = matches!(canvas.props.part, Part::New | Part::Booting);
     let why = damage.map_or_else(|| words::NO_DATABASE.html(), ToHtml::html);
-    (!is_expected && (damage.is_some() || state.database.is_none()))
-        .then(|| html! { <p class="note broken damage"><span>{ why }</span>{ buttons::remedies(canvas) }</p> })
+    (!is_expected && (damage.is_some() || state.database.is_none())).then(|| {
+        html! {
+            <p class="note broken damage">
+                <span>{ why }</span>
+                { buttons::remedies(canvas) }
+            </p>
+        }
+    })
 }

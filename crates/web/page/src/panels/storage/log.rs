@@ -61,7 +61,8 @@ fn sentinel(canvas: &Canvas<'_>, index: u64) -> Cell {
         caption_width(words::SENTINEL.spoken()).max(code_ems(&index.to_string()) * LARGE + INSET);
     let contents = html! {
         <p class={classes!("tile", "sentinel", canvas.is_at(Stage::Load).then_some("arrives"))}>
-            <i>{ words::SENTINEL.html() }</i><code>{ index }</code>
+            <i>{ words::SENTINEL.html() }</i>
+            <code>{ index }</code>
         </p>
     };
     Cell { width: Width::fixed(width), contents }

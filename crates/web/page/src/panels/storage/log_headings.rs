@@ -63,10 +63,14 @@ pub(super) fn file(
     let log = log_of(canvas, file);
     let is_deletable = log.is_some_and(|log| log.is_deletable);
     html! {
-        <div class={classes!("disk-file", class, look(file.mark), is_deletable.then_some("deletable"))}
-            title={file.path.clone()} data-bytes={file.bytes.to_string()}
-            data-records={log.map(|log| log.records.to_string())}>
-            <span class="file-name">{ short_name(file.name()) }</span><span class="file-size">{ facts }</span>
+        <div
+            class={classes!("disk-file", class, look(file.mark), is_deletable.then_some("deletable"))}
+            title={file.path.clone()}
+            data-bytes={file.bytes.to_string()}
+            data-records={log.map(|log| log.records.to_string())}
+        >
+            <span class="file-name">{ short_name(file.name()) }</span>
+            <span class="file-size">{ facts }</span>
         </div>
     }
 }
@@ -98,7 +102,11 @@ fn counted(canvas: &Canvas<'_>, files: &[&DiskFile]) -> Cell {
     let width = Width::fixed(widths.fold(0.0, f64::max));
     let line = |class, text: Option<String>| text.map(|text| within("span", class, text));
     let contents = html! {
-        <p class="more">{ line("is-removed", deleted) }{ line("", existing) }{ line("deletable", deletable) }</p>
+        <p class="more">
+            { line("is-removed", deleted) }
+            { line("", existing) }
+            { line("deletable", deletable) }
+        </p>
     };
     Cell { width, contents }
 }

@@ -186,8 +186,12 @@ pub(crate) fn Storage(props: &Props) -> Html {
     );
     html! {
         <div class="storage-frame" ref={root}>
-            <div {class} onpointerover={point.reform(Into::into)} onpointerleave={point.reform(Into::into)}
-                onfocusin={point.reform(Into::into)}>
+            <div
+                {class}
+                onpointerover={point.reform(Into::into)}
+                onpointerleave={point.reform(Into::into)}
+                onfocusin={point.reform(Into::into)}
+            >
                 <div class="band memory">{ legend(memory, armed) }{ log }{ state }</div>
                 { not_synced::draw(&canvas) }
                 <div class="band disk">{ legend(disk, None) }{ files }{ saved }</div>
@@ -254,5 +258,11 @@ fn opener(actions: &Actions) -> Callback<Detail> {
 
 /// Names a band, and says what a crash does to it.
 fn legend([name, fate]: [Text; 2], mark: Option<Html>) -> Html {
-    html! { <p class="band-name"><b>{ name.html() }</b><span>{ fate.html() }</span>{ mark }</p> }
+    html! {
+        <p class="band-name">
+            <b>{ name.html() }</b>
+            <span>{ fate.html() }</span>
+            { mark }
+        </p>
+    }
 }

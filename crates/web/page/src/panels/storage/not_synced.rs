@@ -22,7 +22,9 @@ pub(super) fn draw(canvas: &Canvas<'_>) -> Html {
     let state = if let StateView::Revisions(state) = &view.state { Some(state) } else { None };
     let remark = remark(canvas, !unsynced.is_empty(), commit.is_some());
     html! {
-        <div class={classes!("band", "cache", (canvas.props.part == Part::Down).then_some("powerless"))}>
+        <div
+            class={classes!("band", "cache", (canvas.props.part == Part::Down).then_some("powerless"))}
+        >
             { legend(words::NOT_SYNCED, None) }
             <div class="pending left">
                 { commit }
@@ -47,7 +49,9 @@ fn of_database(canvas: &Canvas<'_>, state: &Revisions) -> Html {
         <>
             { database::rows(canvas, (width, true), |row| row.loose(&state.unsynced)) }
             if state.unsynced_pages > 0 {
-                <p class="tile flat run unsynced"><i>{ disk::database_pages(state.unsynced_pages) }</i></p>
+                <p class="tile flat run unsynced">
+                    <i>{ disk::database_pages(state.unsynced_pages) }</i>
+                </p>
             }
         </>
     }
@@ -56,9 +60,11 @@ fn of_database(canvas: &Canvas<'_>, state: &Revisions) -> Html {
 /// Explains a band that has no entry, or a failed fsync.
 fn remark(canvas: &Canvas<'_>, has_entries: bool, has_commit: bool) -> Option<Html> {
     if canvas.has_changed(StorageChange::SyncFailed) {
-        return Some(
-            html! { <div class="after-cut"><strong>{ words::SYNC_FAILED.html() }</strong></div> },
-        );
+        return Some(html! {
+            <div class="after-cut">
+                <strong>{ words::SYNC_FAILED.html() }</strong>
+            </div>
+        });
     }
     let (view, props) = (canvas.view, canvas.props);
     // The WAL can have an unsynced commit index, and its next segment holds nothing.
@@ -96,7 +102,9 @@ fn outcome(canvas: &Canvas<'_>, tiles: &[Tile]) -> Html {
     html! {
         <div class="after-cut" data-fate={row::state(state)}>
             { entries(canvas, tiles, &|_| false) }
-            if let Some(fate) = words::fate(state) { <strong>{ fate.html() }</strong> }
+            if let Some(fate) = words::fate(state) {
+                <strong>{ fate.html() }</strong>
+            }
         </div>
     }
 }

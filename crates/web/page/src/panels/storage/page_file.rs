@@ -52,13 +52,28 @@ pub(super) fn draw(canvas: &Canvas<'_>, state: &Revisions, tree: &PageTree, is_o
         }
     });
     let own = html! {
-        <svg aria-hidden="true" data-pages={pages.to_string()} data-free={file.free.to_string()} {onclick}>
-            <pattern id="hatch" width="5" height="5" patternUnits="userSpaceOnUse" patternTransform="rotate(45)">
+        <svg
+            aria-hidden="true"
+            data-pages={pages.to_string()}
+            data-free={file.free.to_string()}
+            {onclick}
+        >
+            <pattern
+                id="hatch"
+                width="5"
+                height="5"
+                patternUnits="userSpaceOnUse"
+                patternTransform="rotate(45)"
+            >
                 <path d="M1 0V5" />
             </pattern>
-            if let Some(before) = gauge.before { <rect class="is-removed" width={x(before)} height="100%" /> }
+            if let Some(before) = gauge.before {
+                <rect class="is-removed" width={x(before)} height="100%" />
+            }
             { cells(file, scale, &names) }
-            if let Some(bytes) = quota { <line class="quota" x1={x(bytes)} x2={x(bytes)} y1="0" y2="125%" /> }
+            if let Some(bytes) = quota {
+                <line class="quota" x1={x(bytes)} x2={x(bytes)} y1="0" y2="125%" />
+            }
         </svg>
     };
     let next = state.next_file.as_ref().map(|(name, next)| {
@@ -79,8 +94,11 @@ fn named(
 ) -> Html {
     let file = canvas.view.files.iter().find(|file| file.name() == name);
     html! {
-        <div class="disk-file page-file" title={file.map(|file| file.path.clone())}
-            data-bytes={file.map(|file| file.bytes.to_string())}>
+        <div
+            class="disk-file page-file"
+            title={file.map(|file| file.path.clone())}
+            data-bytes={file.map(|file| file.bytes.to_string())}
+        >
             <span class="file-name">{ short_name(name) }</span>
             <span class="file-size">
                 { format!("{} · {}", disk::pages(pages), size(pages.pages.saturating_mul(pages.page_bytes))) }
@@ -88,7 +106,9 @@ fn named(
             if file.is_some_and(|file| !file.is_name_synced) {
                 <span class="undecided">{ disk::NAME_NOT_SYNCED.html() }</span>
             }
-            if let Some(bytes) = quota { <span class="quota">{ disk::quota(bytes) }</span> }
+            if let Some(bytes) = quota {
+                <span class="quota">{ disk::quota(bytes) }</span>
+            }
             { bar }
         </div>
     }
@@ -104,16 +124,27 @@ fn cells(file: &PageStrip, scale: u64, names: &[(u64, String)]) -> Html {
             _ = write!(borders, "M{} 0V1", first + at * file.per_cell);
         }
         html! {
-            <rect class={look(marks[0])} x={share(first, scale)} width={share(end - first, scale)} height="100%" />
+            <rect
+                class={look(marks[0])}
+                x={share(first, scale)}
+                width={share(end - first, scale)}
+                height="100%"
+            />
         }
     };
     let runs: Html =
         file.cells.chunk_by(|one, next| [*one, *next] == [Mark::Durable; 2]).map(run).collect();
-    let name = |(id, name): &(u64, String)| html! { <text x={share(2 * id + 1, 2 * scale)} y="50%">{ name }</text> };
+    let name = |(id, name): &(u64, String)| {
+        html! { <text x={share(2 * id + 1, 2 * scale)} y="50%">{ name }</text> }
+    };
     html! {
         <>
             <g>{ runs }</g>
-            <svg viewBox={format!("0 0 {scale} 1")} preserveAspectRatio="none" pointer-events="none">
+            <svg
+                viewBox={format!("0 0 {scale} 1")}
+                preserveAspectRatio="none"
+                pointer-events="none"
+            >
                 <path class="borders" d={borders} />
             </svg>
             { for names.iter().map(name) }

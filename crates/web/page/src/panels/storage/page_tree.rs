@@ -40,8 +40,14 @@ impl Drawing<'_> {
             let pointer = (other.mark == Mark::Unsynced).then_some(WIDTH / 2);
             html! {
                 <>
-                    <div class="lane"><div class="level">{ self.meta(*current) }</div>{ self.levels(levels, depth, 0.6, Some(WIDTH / 2)) }</div>
-                    <div class="lane copies"><div class="level">{ self.meta(*other) }</div>{ self.levels(copies, depth, 0.4, pointer) }</div>
+                    <div class="lane">
+                        <div class="level">{ self.meta(*current) }</div>
+                        { self.levels(levels, depth, 0.6, Some(WIDTH / 2)) }
+                    </div>
+                    <div class="lane copies">
+                        <div class="level">{ self.meta(*other) }</div>
+                        { self.levels(copies, depth, 0.4, pointer) }
+                    </div>
                 </>
             }
         } else {
@@ -54,7 +60,9 @@ impl Drawing<'_> {
                 </div>
             }
         };
-        html! { <div class={classes!("page-tree", self.is_small.then_some("small"))}>{ lanes }</div> }
+        html! {
+            <div class={classes!("page-tree", self.is_small.then_some("small"))}>{ lanes }</div>
+        }
     }
 
     /// Draws `depth` levels in a share of the width. `meta` is where the edge to the root starts, if there is one.
@@ -80,14 +88,23 @@ impl Drawing<'_> {
                     center(at, cells.len()),
                     if let Cell::Page(page) = cell { page.mark } else { Mark::Removed },
                 );
-                Some(
-                    html! { <path class={look(mark)} d={format!("M{from} 0C{from} 6 {to} 4 {to} 10")} /> },
-                )
+                Some(html! {
+                    <path class={look(mark)} d={format!("M{from} 0C{from} 6 {to} 4 {to} 10")} />
+                })
             };
             html! {
                 <>
-                    <svg class="edges" viewBox={format!("0 0 {WIDTH} 10")} preserveAspectRatio="none" aria-hidden="true">{ for cells.iter().enumerate().filter_map(edge) }</svg>
-                    <div class="level">{ for cells.iter().map(|cell| self.cell(cell, cells.len() == 1, kept)) }</div>
+                    <svg
+                        class="edges"
+                        viewBox={format!("0 0 {WIDTH} 10")}
+                        preserveAspectRatio="none"
+                        aria-hidden="true"
+                    >
+                        { for cells.iter().enumerate().filter_map(edge) }
+                    </svg>
+                    <div class="level">
+                        { for cells.iter().map(|cell| self.cell(cell, cells.len() == 1, kept)) }
+                    </div>
                 </>
             }
         };
@@ -119,7 +136,14 @@ impl Drawing<'_> {
             page.id,
             classes!(look(page.mark)),
             &name,
-            html! { <><span>{ words::meta(page, self.is_small) }</span>if !self.is_small && page == self.tree.metas[0] { <em>{ words::CURRENT.html() }</em> }</> },
+            html! {
+                <>
+                    <span>{ words::meta(page, self.is_small) }</span>
+                    if !self.is_small && page == self.tree.metas[0] {
+                        <em>{ words::CURRENT.html() }</em>
+                    }
+                </>
+            },
         )
     }
 
@@ -127,9 +151,15 @@ impl Drawing<'_> {
         let (name, has_rows) = (words::contents(page), page.rows > 0);
         let contents = html! {
             <>
-                if !self.is_small || is_alone || !has_rows { <span>{ &name }</span> }
-                if has_rows { { self.rows(page) } }
-                if let Some(row) = page.writes.last().filter(|_| !self.is_small) { { code(&row.label) } }
+                if !self.is_small || is_alone || !has_rows {
+                    <span>{ &name }</span>
+                }
+                if has_rows {
+                    { self.rows(page) }
+                }
+                if let Some(row) = page.writes.last().filter(|_| !self.is_small) {
+                    { code(&row.label) }
+                }
                 if let Some(is_copied) = is_copied(page, &self.tree.copies).filter(|_| page.is_replaced && !self.is_small && !self.canvas.props.is_loaded) {
                     <em>{ (if is_copied { words::COPIED } else { words::EMPTIED }).html() }</em>
                 }
@@ -142,8 +172,16 @@ impl Drawing<'_> {
         let is_open = self.tree.opened.as_ref().is_some_and(|page| page.id == id);
         html! {
             <div>
-                <@{self.canvas.tag()} class={classes!("tree-page", class, is_open.then_some("selected"))} title={format!("{}: {name}", words::page(id))} data-page={id.to_string()} onclick={self.canvas.opening(detail(PagePick::Id(id)))}>
-                    if !self.is_small { <i>{ words::page(id) }</i> }{ contents }
+                <@{self.canvas.tag()}
+                    class={classes!("tree-page", class, is_open.then_some("selected"))}
+                    title={format!("{}: {name}", words::page(id))}
+                    data-page={id.to_string()}
+                    onclick={self.canvas.opening(detail(PagePick::Id(id)))}
+                >
+                    if !self.is_small {
+                        <i>{ words::page(id) }</i>
+                    }
+                    { contents }
                 </@>
             </div>
         }
@@ -157,11 +195,21 @@ impl Drawing<'_> {
         let slice = |row: &PageRow| {
             let (write, lit) = self.canvas.write_id(Unit::Rows, row.revision, Some(&row.label));
             let (x, width) = (row.position * fill / page.rows, (fill / page.rows).max(6));
-            html! { <rect class={classes!("slice", hue(row.label.color()), lit)} x={x.min(100 - width).to_string()} width={width.to_string()} height="10" data-write={write} /> }
+            html! {
+                <rect
+                    class={classes!("slice", hue(row.label.color()), lit)}
+                    x={x.min(100 - width).to_string()}
+                    width={width.to_string()}
+                    height="10"
+                    data-write={write}
+                />
+            }
         };
         html! {
             <svg viewBox="0 0 100 10" preserveAspectRatio="none" aria-hidden="true">
-                <rect class="records" width={fill.to_string()} height="10" /><path class="starts" d={starts.concat()} />{ for page.writes.iter().map(slice) }
+                <rect class="records" width={fill.to_string()} height="10" />
+                <path class="starts" d={starts.concat()} />
+                { for page.writes.iter().map(slice) }
             </svg>
         }
     }

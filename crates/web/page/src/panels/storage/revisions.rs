@@ -35,7 +35,9 @@ pub(super) fn index(canvas: &Canvas<'_>, state: &Revisions) -> Html {
             } else {
                 <div class="key-rows">{ keys(canvas, &rows) }</div>
             }
-            <div class="batch">{ state.batch.as_ref().map(|tiles| batch(canvas, state, tiles)) }</div>
+            <div class="batch">
+                { state.batch.as_ref().map(|tiles| batch(canvas, state, tiles)) }
+            </div>
         </>
     };
     canvas.frame(Place::State, "index", Heading { size: size(index, rows.len()), ..heading }, body)
@@ -72,7 +74,9 @@ fn keys(canvas: &Canvas<'_>, rows: &[&IndexRow]) -> Html {
         let contents = html! {
             <code class="key-name" title={row.key.clone()}>
                 { short_key(&row.key) }
-                if row.lease != 0 { <i class="owner" title={lease(row.lease)}>{ words::LEASE.html() }</i> }
+                if row.lease != 0 {
+                    <i class="owner" title={lease(row.lease)}>{ words::LEASE.html() }</i>
+                }
             </code>
         };
         let around = Around { before: Some(Cell { width, contents }), ..Around::default() };
@@ -93,7 +97,9 @@ pub(super) fn batch(canvas: &Canvas<'_>, state: &Revisions, tiles: &[Tile]) -> H
     html! {
         <>
             <b>{ words::BATCH.html() }</b>
-            if tiles.is_empty() { <span>{ words::empty_batch(state.batch_interval_ns) }</span> }
+            if tiles.is_empty() {
+                <span>{ words::empty_batch(state.batch_interval_ns) }</span>
+            }
             { style.loose(tiles) }
         </>
     }

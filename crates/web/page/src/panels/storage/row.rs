@@ -65,7 +65,9 @@ impl Row<'_> {
             classes!(self.is_flat.then_some("flat"), (plan.font < LARGE).then_some("crowded"));
         html! {
             <>
-                if !spans.is_empty() { { cells::strip(classes!("file-row"), names, &spans) } }
+                if !spans.is_empty() {
+                    { cells::strip(classes!("file-row"), names, &spans) }
+                }
                 { cells::strip(class, contents, &plan.spans.cells) }
                 if !around.markers.is_empty() || around.end.is_some() {
                     { cells::captions(&plan.markers, around.end.as_deref(), &plan.spans.cells, self.width) }
@@ -244,8 +246,15 @@ impl Row<'_> {
         // Only a new element starts the animation again.
         let key = if arrives { format!("{place} {}", tile.last) } else { place.to_string() };
         html! {
-            <@{self.canvas.tag()} {key} {class} data-write={write} data-last={tile.last.to_string()} title={tooltip}
-                data-name={self.names(tile)} {onclick}>
+            <@{self.canvas.tag()}
+                {key}
+                {class}
+                data-write={write}
+                data-last={tile.last.to_string()}
+                title={tooltip}
+                data-name={self.names(tile)}
+                {onclick}
+            >
                 { self.contents(tile, is_thin) }
             </@>
         }
@@ -259,7 +268,14 @@ impl Row<'_> {
             Some(_) if self.unit == Unit::Revisions => html! { <code>{ self.value(tile) }</code> },
             label => label.as_ref().map(|label| code(&self.shown(label))).unwrap_or_default(),
         };
-        html! { <>if let Some(caption) = self.caption(tile) { <i>{ caption }</i> }{ value }</> }
+        html! {
+            <>
+                if let Some(caption) = self.caption(tile) {
+                    <i>{ caption }</i>
+                }
+                { value }
+            </>
+        }
     }
 
     /// Returns the names by which a sentence refers to a tile.

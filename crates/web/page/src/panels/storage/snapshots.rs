@@ -31,7 +31,9 @@ pub(super) fn draw(canvas: &Canvas<'_>) -> Html {
     };
     let body = html! {
         <>
-            if !shown.is_empty() { <div class="snapshot-row">{ for shown.iter().map(|file| card(canvas, file)) }</div> }
+            if !shown.is_empty() {
+                <div class="snapshot-row">{ for shown.iter().map(|file| card(canvas, file)) }</div>
+            }
             { due(canvas, files.is_empty()) }
         </>
     };
@@ -90,7 +92,12 @@ fn card(canvas: &Canvas<'_>, file: &DiskFile) -> Html {
         classes!("disk-file", "snapshot-file", look(file.mark), is_loaded.then_some("newest"));
     let onclick = opening(canvas, file);
     html! {
-        <div key={&*file.path} {class} title={file.path.clone()} data-bytes={file.bytes.to_string()}>
+        <div
+            key={&*file.path}
+            {class}
+            title={file.path.clone()}
+            data-bytes={file.bytes.to_string()}
+        >
             <@{if onclick.is_some() { "button" } else { "span" }} class="file-name" {onclick}>
                 { short_name(file.name()) }
             </@>
@@ -121,7 +128,9 @@ fn contents(canvas: &Canvas<'_>, index: u64) -> Html {
     let tree = state.snapshot.as_ref().filter(|tree| !tree.nodes.is_empty());
     html! {
         <>
-            if is_received { <p class="note marked">{ words::FROM_LEADER.html() }</p> }
+            if is_received {
+                <p class="note marked">{ words::FROM_LEADER.html() }</p>
+            }
             if let Some(tree) = tree {
                 { trees::strip(canvas, tree, canvas.size.right - 16.0) }
             } else {
@@ -142,7 +151,9 @@ fn due(canvas: &Canvas<'_>, is_first: bool) -> Html {
         }
         None => html! {
             <>
-                if is_first && canvas.props.part != Part::New { <p class="note none">{ words::NO_SNAPSHOT.html() }</p> }
+                if is_first && canvas.props.part != Part::New {
+                    <p class="note none">{ words::NO_SNAPSHOT.html() }</p>
+                }
                 if let Some(index) = next {
                     <p class="note limit">{ counted(&words::next_snapshot_at(false), index) }</p>
                 }

@@ -26,12 +26,19 @@ pub(crate) fn draw(
         let copy = moving
             .and_then(|write| Some((write, write.copies.iter().find(|(own, _)| *own == node)?.1)));
         html! {
-            <button class={classes!(part.is_gone().then_some("off"))} data-name={node.to_string()} aria-pressed={(node == selected).to_string()} onclick={actions.changing(move || PageEvent::Select(node))}>
-                { role_inline(part) }<b>{ &view.name }</b>
+            <button
+                class={classes!(part.is_gone().then_some("off"))}
+                data-name={node.to_string()}
+                aria-pressed={(node == selected).to_string()}
+                onclick={actions.changing(move || PageEvent::Select(node))}
+            >
+                { role_inline(part) }
+                <b>{ &view.name }</b>
                 if node == selected {
                     <span>{ engine.part(part).html() }</span>
                 } else if let Some((write, is_synced)) = copy {
-                    { chip(write, !is_synced) }<span>{ words::copy(is_synced).html() }</span>
+                    { chip(write, !is_synced) }
+                    <span>{ words::copy(is_synced).html() }</span>
                 }
             </button>
         }
@@ -42,7 +49,12 @@ pub(crate) fn draw(
     html! {
         <div class="server-tabs">
             { for scene.nodes.iter().map(tab) }
-            if !newest.is_empty() { <p data-name="client"><b>{ words::CLIENT.html() }</b>{ for newest.iter().map(request) }</p> }
+            if !newest.is_empty() {
+                <p data-name="client">
+                    <b>{ words::CLIENT.html() }</b>
+                    { for newest.iter().map(request) }
+                </p>
+            }
         </div>
     }
 }

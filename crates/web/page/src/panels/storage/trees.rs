@@ -36,7 +36,12 @@ pub(super) fn draw(canvas: &Canvas<'_>, state: &Trees) -> Html {
     };
     let body = html! {
         <>
-            <div class="znodes"><p class="znode"><code>{ "/" }</code></p>{ list(canvas, &branches) }</div>
+            <div class="znodes">
+                <p class="znode">
+                    <code>{ "/" }</code>
+                </p>
+                { list(canvas, &branches) }
+            </div>
             { overwritten(canvas, tree) }
         </>
     };
@@ -44,8 +49,14 @@ pub(super) fn draw(canvas: &Canvas<'_>, state: &Trees) -> Html {
 }
 
 fn list(canvas: &Canvas<'_>, branches: &[Branch<'_>]) -> Html {
-    let item = |branch: &Branch<'_>| html! { <li>{ line(canvas, branch) }{ list(canvas, &branch.children) }</li> };
-    html! { if !branches.is_empty() { <ul>{ for branches.iter().map(item) }</ul> } }
+    let item = |branch: &Branch<'_>| {
+        html! { <li>{ line(canvas, branch) }{ list(canvas, &branch.children) }</li> }
+    };
+    html! {
+        if !branches.is_empty() {
+            <ul>{ for branches.iter().map(item) }</ul>
+        }
+    }
 }
 
 fn line(canvas: &Canvas<'_>, Branch { node, name, .. }: &Branch<'_>) -> Html {
@@ -59,9 +70,13 @@ fn line(canvas: &Canvas<'_>, Branch { node, name, .. }: &Branch<'_>) -> Html {
     html! {
         <@{canvas.tag()} class="znode" title={label.to_string()} data-write={write} {onclick}>
             <code>{ short_key(name) }</code>
-            if node.is_ephemeral { <small class="owner">{ words::EPHEMERAL.html() }</small> }
+            if node.is_ephemeral {
+                <small class="owner">{ words::EPHEMERAL.html() }</small>
+            }
             if !value.is_empty() {
-                <span key={*zxid} {class} data-name={name_of(label)}><code>{ short_value(value) }</code></span>
+                <span key={*zxid} {class} data-name={name_of(label)}>
+                    <code>{ short_value(value) }</code>
+                </span>
             }
             <i>{ words::zxid(*zxid) }</i>
         </@>
@@ -76,9 +91,12 @@ fn overwritten(canvas: &Canvas<'_>, tree: &TreeSample) -> Option<Html> {
             && write.outcome == Some(Outcome::Acknowledged)
             && write.entry.is_some_and(|(zxid, _)| zxid < newest.zxid)
     })?;
-    Some(
-        html! { <p class="tile flat lost">{ code(&old.label) }<small>{ disk::OVERWRITTEN.html() }</small></p> },
-    )
+    Some(html! {
+        <p class="tile flat lost">
+            { code(&old.label) }
+            <small>{ disk::OVERWRITTEN.html() }</small>
+        </p>
+    })
 }
 
 /// Draws the znodes of a snapshot as a strip, oldest first. A click on one opens the snapshots.

@@ -136,9 +136,13 @@ fn overwritten(
 ) -> Cell {
     let caption = disk::old_entry(tile.last);
     let contents = html! {
-        <@{canvas.tag()} class="tile lost" title={disk::OVERWRITTEN.spoken()}
-            onclick={canvas.opening(record_at(*seq, *offset))}>
-            <i>{ &caption }</i>{ tile.label.as_ref().map(code) }
+        <@{canvas.tag()}
+            class="tile lost"
+            title={disk::OVERWRITTEN.spoken()}
+            onclick={canvas.opening(record_at(*seq, *offset))}
+        >
+            <i>{ &caption }</i>
+            { tile.label.as_ref().map(code) }
         </@>
     };
     record(&caption, tile, contents)
@@ -152,15 +156,23 @@ fn damaged_end(canvas: &Canvas<'_>) -> Option<Cell> {
         let width = Width::fixed(caption_width(words::CUT_OFF.spoken()) + INSET);
         return is_cut.then(|| Cell {
             width,
-            contents: html! { <p class="tile ghost"><i>{ words::CUT_OFF.html() }</i></p> },
+            contents: html! {
+                <p class="tile ghost">
+                    <i>{ words::CUT_OFF.html() }</i>
+                </p>
+            },
         });
     };
     let (label, caption) = (tile.label.as_ref(), words::damage(tile.state));
     let look = if tile.state == TileState::Corrupt { "partial corrupt" } else { "torn" };
     let onclick = canvas.opening(Detail { entry: Some(tile.last), ..Detail::of(Panel::Wal) });
     let contents = html! {
-        <@{canvas.tag()} class={classes!("tile", look, label.map(|label| hue(label.color())))} {onclick}>
-            <i>{ caption.html() }</i>{ label.map(code) }
+        <@{canvas.tag()}
+            class={classes!("tile", look, label.map(|label| hue(label.color())))}
+            {onclick}
+        >
+            <i>{ caption.html() }</i>
+            { label.map(code) }
         </@>
     };
     Some(record(caption.spoken(), tile, contents))

@@ -87,8 +87,12 @@ fn row(cells: &[(Tone, Phrase)], pointed: Option<usize>, written: &[Option<&Writ
         };
         let write = written.get(at).copied().flatten().filter(|_| !text.is_empty());
         html! {
-            <td class={classes[usize::from(pointed == Some(at) && !text.is_empty())]} title={write.map(|write| write.label.to_string())}>
-                { text.to_string() }{ write.map(|write| command(&write.label, Some(write.color))) }
+            <td
+                class={classes[usize::from(pointed == Some(at) && !text.is_empty())]}
+                title={write.map(|write| write.label.to_string())}
+            >
+                { text.to_string() }
+                { write.map(|write| command(&write.label, Some(write.color))) }
             </td>
         }
     };

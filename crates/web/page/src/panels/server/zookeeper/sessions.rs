@@ -34,7 +34,9 @@ pub(crate) fn draw(
         if clock.is_some() { "tag clock-of-sessions" } else { "tag clock-of-sessions forecast" };
     html! {
         <>
-            if is_ensemble { { within("p", class, words::session_clock(*clock)) } }
+            if is_ensemble {
+                { within("p", class, words::session_clock(*clock)) }
+            }
             { within("ul", "sessions", list) }
             { more(total.saturating_sub(shown.len() as u64)) }
         </>
@@ -69,7 +71,14 @@ fn session(session: &SessionView, is_ensemble: bool, is_timed: bool) -> Vec<Html
 }
 
 fn pings(count: u64) -> Html {
-    html! { if count > 0 { <p class="pings">{ words::pings(count) }{ for (0..count.min(PINGS_MAX)).map(|_| html! { <i /> }) }</p> } }
+    html! {
+        if count > 0 {
+            <p class="pings">
+                { words::pings(count) }
+                { for (0..count.min(PINGS_MAX)).map(|_| html! { <i /> }) }
+            </p>
+        }
+    }
 }
 
 fn time_left(left_ms: u64, timeout_ms: u64) -> Html {
@@ -78,7 +87,11 @@ fn time_left(left_ms: u64, timeout_ms: u64) -> Html {
     let said = words::session_left(&span(tenths * 100_000_000), &span(timeout_ms * 1_000_000));
     html! {
         <p class="left">
-            <progress max={timeout_ms.to_string()} value={left_ms.to_string()} aria-label={said.clone()} />
+            <progress
+                max={timeout_ms.to_string()}
+                value={left_ms.to_string()}
+                aria-label={said.clone()}
+            />
             <span>{ said }</span>
         </p>
     }

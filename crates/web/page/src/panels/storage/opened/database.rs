@@ -29,10 +29,15 @@ pub(super) fn draw(canvas: &Canvas<'_>, state: &Revisions, inspected: &Inspected
             { alarm(canvas, state) }
             { Drawing { canvas, tree, width: canvas.size.opened_ems(), is_small: tree.opened.is_some() }.draw() }
             if let Some(opened) = &tree.opened {
-                { problem(canvas, state) }{ page(canvas, state, opened, inspected) }
+                { problem(canvas, state) }
+                { page(canvas, state, opened, inspected) }
             } else {
-                if inspected.page.is_some() { <p class="note">{ disk::NO_ROW.html() }</p> }
-                { page_file::draw(canvas, state, tree, true) }{ notes(canvas, state) }{ legend(state, tree) }
+                if inspected.page.is_some() {
+                    <p class="note">{ disk::NO_ROW.html() }</p>
+                }
+                { page_file::draw(canvas, state, tree, true) }
+                { notes(canvas, state) }
+                { legend(state, tree) }
             }
         </>
     }
@@ -48,8 +53,10 @@ fn notes(canvas: &Canvas<'_>, state: &Revisions) -> Html {
     let index = database.consistent_index;
     html! {
         <div class="notes">
-            <p class={classes!("note", canvas.is_at(Stage::Apply).then_some("marked"))}
-                data-name={Reference::Entry(index).id()}>
+            <p
+                class={classes!("note", canvas.is_at(Stage::Apply).then_some("marked"))}
+                data-name={Reference::Entry(index).id()}
+            >
                 { counted(&inside::entries_up_to(), index) }
             </p>
             if let Some(file) = file.filter(|file| file.bytes > database.gauge.size) {
@@ -94,9 +101,13 @@ fn page(
             inside::revision(row.revision)
         };
         html! {
-            <button class={classes!("tile", "flat", hue(row.label.color()), is_flipped.then_some("partial corrupt"))}
-                aria-pressed={(inspected.page == Some(pick)).to_string()} onclick={canvas.opening(detail(pick))}>
-                <i>{ name }</i>{ code(&row.label) }
+            <button
+                class={classes!("tile", "flat", hue(row.label.color()), is_flipped.then_some("partial corrupt"))}
+                aria-pressed={(inspected.page == Some(pick)).to_string()}
+                onclick={canvas.opening(detail(pick))}
+            >
+                <i>{ name }</i>
+                { code(&row.label) }
             </button>
         }
     };
@@ -112,13 +123,23 @@ fn page(
         canvas.actions.map(|actions| piece::flip_button(byte, buttons::performing(actions, line)));
     html! {
         <>
-            if !rows.is_empty() { <div class="page-rows">{ for rows.iter().map(row) }</div> }
+            if !rows.is_empty() {
+                <div class="page-rows">{ for rows.iter().map(row) }</div>
+            }
             { super::revision(canvas, inspected) }
             { piece::title(canvas, &name, piece, inspected.form, flip.unwrap_or_default()) }
             if inspected.form == Form::Bytes {
-                <Record piece={piece.clone()} flipped={flipped.clone()} pick={piece::picking(canvas, byte)} />
+                <Record
+                    piece={piece.clone()}
+                    flipped={flipped.clone()}
+                    pick={piece::picking(canvas, byte)}
+                />
             } else {
-                if let Some(damage) = &piece.damage { <p class="note broken">{ damage.html() }</p> } else if piece.fields.is_empty() { <p class="note">{ piece.summary.html() }</p> }
+                if let Some(damage) = &piece.damage {
+                    <p class="note broken">{ damage.html() }</p>
+                } else if piece.fields.is_empty() {
+                    <p class="note">{ piece.summary.html() }</p>
+                }
                 { piece::fields(piece, fields, &disk::page_field) }
             }
         </>

@@ -45,8 +45,12 @@ pub(super) fn logs(canvas: &Canvas<'_>) -> Html {
     let has_full_names = !is_dense && !canvas.size.is_tight();
     html! {
         <div class={classes!("log-files", is_dense.then_some("dense"))}>
-            if hidden > 0 { <p class="more">{ words::more_files(&files[..hidden]) }</p> }
-            <>{ for files[hidden..].iter().map(|file| log_file(canvas, file, has_full_names, is_dense)) }</>
+            if hidden > 0 {
+                <p class="more">{ words::more_files(&files[..hidden]) }</p>
+            }
+            <>
+                { for files[hidden..].iter().map(|file| log_file(canvas, file, has_full_names, is_dense)) }
+            </>
         </div>
     }
 }
@@ -75,8 +79,17 @@ fn log_file(canvas: &Canvas<'_>, file: &DiskFile, has_full_name: bool, is_dense:
     };
     let name = if has_full_name { file.name().to_owned() } else { short_name(file.name()) };
     html! {
-        <div key={&*file.path} class={classes!("disk-file", look(file.mark))} title={file.path.clone()} data-bytes={file.bytes.to_string()} data-records={log.map(|log| log.records.to_string())}>
-            <@{canvas.tag()} class="file-name" onclick={log.and_then(|log| canvas.opening(record_at(log.seq, 0)))}>
+        <div
+            key={&*file.path}
+            class={classes!("disk-file", look(file.mark))}
+            title={file.path.clone()}
+            data-bytes={file.bytes.to_string()}
+            data-records={log.map(|log| log.records.to_string())}
+        >
+            <@{canvas.tag()}
+                class="file-name"
+                onclick={log.and_then(|log| canvas.opening(record_at(log.seq, 0)))}
+            >
                 { name }
             </@>
             <span class="file-size">{ facts }</span>
@@ -116,17 +129,48 @@ fn bar(canvas: &Canvas<'_>, file: &LogFile) -> Html {
     let (width, synced) = (x(span).max(1), x(file.synced_bytes));
     let opened = canvas.view.wal.opened.as_ref().filter(|opened| opened.row.segment == seq);
     html! {
-        <svg width={format!("{}.{}%", width / 10, width % 10)} viewBox={format!("0 0 {width} 10")} preserveAspectRatio="none" aria-hidden="true" {onclick}>
+        <svg
+            width={format!("{}.{}%", width / 10, width % 10)}
+            viewBox={format!("0 0 {width} 10")}
+            preserveAspectRatio="none"
+            aria-hidden="true"
+            {onclick}
+        >
             <rect class="records" width={synced.to_string()} height="10" />
-            if file.synced_bytes < file.used_bytes { <rect class="unsynced" x={synced.to_string()} width={(x(file.used_bytes) - synced).max(6).to_string()} height="10" /> }
-            if let Some(from) = replayed_from(canvas.view, file).filter(|_| canvas.is_at(Stage::Replay)) { <rect class="replayed" x={x(from).to_string()} width={x(file.used_bytes).saturating_sub(x(from)).to_string()} height="10" /> }
+            if file.synced_bytes < file.used_bytes {
+                <rect
+                    class="unsynced"
+                    x={synced.to_string()}
+                    width={(x(file.used_bytes) - synced).max(6).to_string()}
+                    height="10"
+                />
+            }
+            if let Some(from) = replayed_from(canvas.view, file).filter(|_| canvas.is_at(Stage::Replay)) {
+                <rect
+                    class="replayed"
+                    x={x(from).to_string()}
+                    width={x(file.used_bytes).saturating_sub(x(from)).to_string()}
+                    height="10"
+                />
+            }
             <path class="starts" d={lines} />
-            if span < file.bytes { <path class="shortened" d="M930 11l15-12m-3 12l15-12" /> }
-            <g>{ slices(canvas, file, &places) }</g>
-            if let Some(offset) = file.replay_from { <path class="replay" d={format!("M{} 10V3l-7-3h14l-7 3", x(offset))} /> }
+            if span < file.bytes {
+                <path class="shortened" d="M930 11l15-12m-3 12l15-12" />
+            }
+            <g>
+                { slices(canvas, file, &places) }
+            </g>
+            if let Some(offset) = file.replay_from {
+                <path class="replay" d={format!("M{} 10V3l-7-3h14l-7 3", x(offset))} />
+            }
             if let Some(opened) = opened {
-                <rect class="window" x={x(opened.row.piece.offset).saturating_sub(8).to_string()} y="0"
-                    width={(opened.row.piece.length * WIDTH / scale + 24).to_string()} height="11.5" />
+                <rect
+                    class="window"
+                    x={x(opened.row.piece.offset).saturating_sub(8).to_string()}
+                    y="0"
+                    width={(opened.row.piece.length * WIDTH / scale + 24).to_string()}
+                    height="11.5"
+                />
             }
         </svg>
     }
@@ -163,9 +207,16 @@ fn slices(canvas: &Canvas<'_>, file: &LogFile, places: &[(u64, u64)]) -> Html {
             lit
         );
         html! {
-            <rect key={record.offset} {class} x={x.to_string()} width={width.to_string()} height="10"
-                data-write={write} data-offset={record.offset.to_string()}
-                onclick={canvas.opening(record_at(file.seq, record.offset))} />
+            <rect
+                key={record.offset}
+                {class}
+                x={x.to_string()}
+                width={width.to_string()}
+                height="10"
+                data-write={write}
+                data-offset={record.offset.to_string()}
+                onclick={canvas.opening(record_at(file.seq, record.offset))}
+            />
         }
     };
     file.slices.iter().zip(places).map(slice).collect()
@@ -214,10 +265,20 @@ fn listed(canvas: &Canvas<'_>, title: Option<Text>, mut files: Vec<&DiskFile>) -
         );
         let onclick = snapshots::opening(canvas, file);
         html! {
-            <p key={&*file.path} {class} title={file.path.clone()} data-bytes={file.bytes.to_string()}>
-                <@{if onclick.is_some() { "button" } else { "span" }} class="file-name" {onclick}
-                    aria-pressed={opened.filter(|_| !is_removed).map(|it| (it.path == file.path).to_string())}>
-                    if file.path.starts_with("member/snap/") && opened.is_none() { { "../snap/" } }
+            <p
+                key={&*file.path}
+                {class}
+                title={file.path.clone()}
+                data-bytes={file.bytes.to_string()}
+            >
+                <@{if onclick.is_some() { "button" } else { "span" }}
+                    class="file-name"
+                    {onclick}
+                    aria-pressed={opened.filter(|_| !is_removed).map(|it| (it.path == file.path).to_string())}
+                >
+                    if file.path.starts_with("member/snap/") && opened.is_none() {
+                        { "../snap/" }
+                    }
                     { short_name(file.name()) }
                 </@>
                 <span class="file-size">{ words::file_state(file) }</span>
@@ -229,8 +290,12 @@ fn listed(canvas: &Canvas<'_>, title: Option<Text>, mut files: Vec<&DiskFile>) -
     };
     html! {
         <div class="other-files">
-            if let Some(title) = title { <p class="file-size">{ title.spoken() }</p> }
-            if hidden > 0 { <p class="more">{ words::more_files(&files[..hidden]) }</p> }
+            if let Some(title) = title {
+                <p class="file-size">{ title.spoken() }</p>
+            }
+            if hidden > 0 {
+                <p class="more">{ words::more_files(&files[..hidden]) }</p>
+            }
             <>{ for files[hidden..].iter().map(one) }</>
         </div>
     }

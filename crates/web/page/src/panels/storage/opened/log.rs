@@ -22,10 +22,13 @@ const PAGE_BYTES: u64 = 4_096;
 pub(super) fn draw(canvas: &Canvas<'_>, inspected: &Inspected, folder: &str) -> Html {
     html! {
         <>
-            if canvas.is_raft() || canvas.view.stage.is_some() { { files::others(canvas) } }
+            if canvas.is_raft() || canvas.view.stage.is_some() {
+                { files::others(canvas) }
+            }
             { files::logs(canvas) }
             if let Some(selected) = Selected::of(canvas) {
-                { selected.draw() }{ details(&selected, inspected, folder) }
+                { selected.draw() }
+                { details(&selected, inspected, folder) }
             } else {
                 <p class="note">{ words::NO_RECORDS.html() }</p>
             }
@@ -38,8 +41,12 @@ pub(super) fn legend(canvas: &Canvas<'_>) -> Html {
     let (files, scale) = (&canvas.view.wal.files, files::scale(canvas.view));
     html! {
         <div class="legend">
-            if files.iter().any(|file| file.replay_from.is_some()) { <span>{ disk::REPLAY_LINE.html() }</span> }
-            if files.iter().any(|file| file.bytes > scale) { <span>{ disk::SHORTENED.html() }</span> }
+            if files.iter().any(|file| file.replay_from.is_some()) {
+                <span>{ disk::REPLAY_LINE.html() }</span>
+            }
+            if files.iter().any(|file| file.bytes > scale) {
+                <span>{ disk::SHORTENED.html() }</span>
+            }
             { explained(if canvas.is_raft() { &disk::LOG_EXPLAINED[..] } else { &words::FILES_EXPLAINED }) }
         </div>
     }
@@ -55,7 +62,10 @@ fn details(selected: &Selected<'_>, inspected: &Inspected, folder: &str) -> Html
         .and_then(|write| canvas.opening(database::detail(PagePick::Revision(write.revision?, 0))));
     let byte = piece::selected_byte(piece, inspected.byte, piece.offset + piece.length / 2);
     let buttons = html! {
-        <>{ faults(selected, folder, byte) }{ in_database.map(|onclick| button("", disk::SHOW_ROW, onclick)) }</>
+        <>
+            { faults(selected, folder, byte) }
+            { in_database.map(|onclick| button("", disk::SHOW_ROW, onclick)) }
+        </>
     };
     let describe = |group: &Group<'_>| disk::record_field(group, opened);
     html! {
@@ -63,10 +73,16 @@ fn details(selected: &Selected<'_>, inspected: &Inspected, folder: &str) -> Html
             { piece::title(canvas, &selected.name(record), piece, inspected.form, buttons) }
             { piece::sector_row(piece, row.is_torn) }
             if inspected.form == Form::Bytes || piece.fields.is_empty() {
-                <Record piece={piece.clone()} crc={(!row.is_header).then_some((row.crc, row.crc_ok))}
-                    flipped={opened.flipped.clone()} pick={piece::picking(canvas, byte)} />
+                <Record
+                    piece={piece.clone()}
+                    crc={(!row.is_header).then_some((row.crc, row.crc_ok))}
+                    flipped={opened.flipped.clone()}
+                    pick={piece::picking(canvas, byte)}
+                />
             } else {
-                if let Some(damage) = &piece.damage { <p class="note broken">{ damage.html() }</p> }
+                if let Some(damage) = &piece.damage {
+                    <p class="note broken">{ damage.html() }</p>
+                }
                 { piece::fields(piece, usize::MAX, &describe) }
             }
         </>
@@ -88,6 +104,11 @@ fn faults(
     });
     let lose = buttons::performing(actions, format!("disk forget {place} {}", at / PAGE_BYTES));
     Some(html! {
-        <>{ piece::flip_button(at, flip) }if !row.synced { { buttons::button(words::LOSE_PAGE, lose) } }</>
+        <>
+            { piece::flip_button(at, flip) }
+            if !row.synced {
+                { buttons::button(words::LOSE_PAGE, lose) }
+            }
+        </>
     })
 }

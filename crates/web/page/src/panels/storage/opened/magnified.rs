@@ -57,8 +57,15 @@ impl<'a> Selected<'a> {
                 .and_then(|(seq, offset)| canvas.opening(record_at(seq, offset)));
             let name = disk::NEIGHBORS[side].spoken();
             html! {
-                <button class="neighbor" aria-label={name} title={name}
-                    aria-disabled={onclick.is_none().to_string()} {onclick}>{ sign }</button>
+                <button
+                    class="neighbor"
+                    aria-label={name}
+                    title={name}
+                    aria-disabled={onclick.is_none().to_string()}
+                    {onclick}
+                >
+                    { sign }
+                </button>
             }
         };
         let piece = &self.opened.row.piece;
@@ -69,12 +76,22 @@ impl<'a> Selected<'a> {
         let rest = is_at_end.then(|| self.rest(is_last)).filter(|rest| *rest != Html::default());
         html! {
             <div class="magnified">
-                <svg viewBox={format!("0 0 {WIDTH} 10")} preserveAspectRatio="none" aria-hidden="true">
-                    if is_last { <path d={format!("M{} 0L0 10H{WIDTH}L{} 0z", left.saturating_sub(8), right + 16)} /> }
+                <svg
+                    viewBox={format!("0 0 {WIDTH} 10")}
+                    preserveAspectRatio="none"
+                    aria-hidden="true"
+                >
+                    if is_last {
+                        <path
+                            d={format!("M{} 0L0 10H{WIDTH}L{} 0z", left.saturating_sub(8), right + 16)}
+                        />
+                    }
                 </svg>
                 <div>
-                    { step(0, "‹") }<>{ for shown.iter().map(|record| self.tile(record)) }</>
-                    { rest.clone() }{ step(1, "›") }
+                    { step(0, "‹") }
+                    <>{ for shown.iter().map(|record| self.tile(record)) }</>
+                    { rest.clone() }
+                    { step(1, "›") }
                 </div>
                 { self.chain(shown, rest.is_some()) }
             </div>
@@ -96,12 +113,19 @@ impl<'a> Selected<'a> {
                     .then_some("unreached"),
                 (record.offset == self.opened.row.piece.offset).then_some("selected")
             );
-            html! { <p {class}><code>{ disk::link(record.chained, is_damaged(record)) }</code></p> }
+            html! {
+                <p {class}>
+                    <code>{ disk::link(record.chained, is_damaged(record)) }</code>
+                </p>
+            }
         };
         self.opened.nearby.iter().any(|record| record.chained.is_some()).then(|| {
             html! {
                 <div class="chain" role="group" aria-label={disk::CHAIN.spoken()}>
-                    <>{ for shown.iter().map(link) }</>if has_rest { <i /> }
+                    <>{ for shown.iter().map(link) }</>
+                    if has_rest {
+                        <i />
+                    }
                 </div>
             }
         })
@@ -115,15 +139,21 @@ impl<'a> Selected<'a> {
             .map_or("run", |label| hue(label.color()));
         let is_selected = record.offset == self.opened.row.piece.offset;
         html! {
-            <button key={record.offset} class={classes!("tile", color, row::state(record.state))}
+            <button
+                key={record.offset}
+                class={classes!("tile", color, row::state(record.state))}
                 aria-pressed={is_selected.to_string()}
                 data-name={record.index.map(|index| Reference::Entry(index).id())}
-                onclick={self.canvas.opening(record_at(self.file.seq, record.offset))}>
-                <i>{ self.name(record) }</i>{ record.label.as_ref().map(code) }
+                onclick={self.canvas.opening(record_at(self.file.seq, record.offset))}
+            >
+                <i>{ self.name(record) }</i>
+                { record.label.as_ref().map(code) }
                 if record.index.is_some() && record.label.is_none() && record.state == TileState::Plain {
                     <small>{ disk::NO_KEY.html() }</small>
                 }
-                if record.state == TileState::Overwritten { <small>{ disk::OVERWRITTEN.html() }</small> }
+                if record.state == TileState::Overwritten {
+                    <small>{ disk::OVERWRITTEN.html() }</small>
+                }
                 if record.state == TileState::Unsynced {
                     <small>{ disk::mark(sim_view::Mark::Unsynced).html() }</small>
                 }
@@ -154,7 +184,12 @@ impl<'a> Selected<'a> {
             (Some(tile), _) => within("p", "tile partial", inside::damage(tile.state)),
             (None, Some(tile)) => {
                 let fate = inside::fate(tile.state).map(|fate| fate.html());
-                html! { <p class="tile lost">{ tile.label.as_ref().map(code) }<small>{ fate }</small></p> }
+                html! {
+                    <p class="tile lost">
+                        { tile.label.as_ref().map(code) }
+                        <small>{ fate }</small>
+                    </p>
+                }
             }
             (None, None) if self.file.used_bytes < self.file.bytes => {
                 within("p", "tile zeros", within("span", "", disk::zeros(canvas.is_raft())))

@@ -73,7 +73,12 @@ pub(crate) fn OpenedBox(props: &Props) -> Html {
         <div {class} data-box={panel.id()} ref={root}>
             if path.is_some() || canvas.actions.is_some() {
                 <div class="heading">
-                    if let Some(path) = path { <code>{ path }</code>{ buttons::download(canvas) } } else { { super::legend(inside::MEMORY, None) } }
+                    if let Some(path) = path {
+                        <code>{ path }</code>
+                        { buttons::download(canvas) }
+                    } else {
+                        { super::legend(inside::MEMORY, None) }
+                    }
                     { buttons::of_opened(canvas, panel) }
                 </div>
             }
@@ -133,8 +138,12 @@ fn revision(canvas: &Canvas<'_>, inspected: &Inspected) -> Option<Html> {
             { button("", disk::READ_AT, actions.starting(Task::ReadRevision(node, revision))) }
             { button("", disk::COMPACT_TO, buttons::playing(actions, format!("on {node} compact {revision}"))) }
             { entry.and_then(|(index, _)| link(disk::SHOW_RECORD, Detail { entry: Some(index), ..Detail::of(Panel::Wal) })) }
-            if inspected.tab == Panel::Keys { { link(disk::SHOW_ROW, row) } }
-            if revision < compacted { <span class="explanation">{ disk::only_read_from(compacted) }</span> }
+            if inspected.tab == Panel::Keys {
+                { link(disk::SHOW_ROW, row) }
+            }
+            if revision < compacted {
+                <span class="explanation">{ disk::only_read_from(compacted) }</span>
+            }
         </p>
     })
 }

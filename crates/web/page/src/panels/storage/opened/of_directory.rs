@@ -35,15 +35,22 @@ pub(crate) fn Files(Props { view, engine, open }: &Props) -> Html {
     let canvas = &Canvas { reader: Some(open), ..Canvas::new(&props, size, engine, &actions) };
     let StateView::Revisions(state) = &view.state else { return Html::default() };
     html! {
-        <section class={classes!("opened-box", "on-disk", "directory", size.class)} ref={root}
-            aria-label={words::DIRECTORY.spoken()}>
+        <section
+            class={classes!("opened-box", "on-disk", "directory", size.class)}
+            ref={root}
+            aria-label={words::DIRECTORY.spoken()}
+        >
             if let Some(tree) = &state.tree {
                 { Drawing { canvas, tree, width: size.opened_ems(), is_small: true }.draw() }
                 { page_file::draw(canvas, state, tree, true) }
-                if let Some(damage) = &tree.damage { <p class="note broken">{ damage.html() }</p> }
+                if let Some(damage) = &tree.damage {
+                    <p class="note broken">{ damage.html() }</p>
+                }
                 { database::legend(state, tree) }
             } else {
-                { files::logs(canvas) }{ Selected::of(canvas).map(|selected| selected.draw()) }{ log::legend(canvas) }
+                { files::logs(canvas) }
+                { Selected::of(canvas).map(|selected| selected.draw()) }
+                { log::legend(canvas) }
             }
         </section>
     }

@@ -26,11 +26,20 @@ pub(super) fn title(
 ) -> Html {
     let switch = |form: Form| {
         let onclick = canvas.links.map(|actions| actions.changing(move || PageEvent::ShowAs(form)));
-        html! { <button aria-pressed={(form == shown).to_string()} {onclick}>{ disk::form(form).html() }</button> }
+        html! {
+            <button aria-pressed={(form == shown).to_string()} {onclick}>
+                { disk::form(form).html() }
+            </button>
+        }
     };
     html! {
-        <div class="piece-title" data-offset={piece.offset.to_string()} data-length={piece.length.to_string()}>
-            <h3>{ name }</h3><span>{ words::extent(piece.length, piece.offset) }</span>
+        <div
+            class="piece-title"
+            data-offset={piece.offset.to_string()}
+            data-length={piece.length.to_string()}
+        >
+            <h3>{ name }</h3>
+            <span>{ words::extent(piece.length, piece.offset) }</span>
             <div>{ for [Form::Fields, Form::Bytes].map(switch) }{ buttons }</div>
         </div>
     }
@@ -48,7 +57,12 @@ pub(super) fn picking(canvas: &Canvas<'_>, byte: u64) -> Option<(u64, Callback<u
 
 /// Draws the button that flips a bit, and names its byte.
 pub(super) fn flip_button(byte: u64, onclick: Callback<MouseEvent>) -> Html {
-    html! { <><span class="chosen-byte">{ disk::byte(byte) }</span>{ buttons::button(disk::FLIP_HERE, onclick) }</> }
+    html! {
+        <>
+            <span class="chosen-byte">{ disk::byte(byte) }</span>
+            { buttons::button(disk::FLIP_HERE, onclick) }
+        </>
+    }
 }
 
 /// Draws at most `rows` fields. `describe` returns a field's name and its meaning.
@@ -60,12 +74,23 @@ pub(super) fn fields(
     let row = |group: &Group<'_>| {
         let (name, meaning) = describe(group);
         html! {
-            <tr class={(group.field.ok == Some(false)).then_some("wrong")} data-field={group.field.name.clone()}>
-                <th scope="row">{ name }</th><td><code>{ hex(piece, &group.bytes) }</code></td><td>{ words::shortened(&meaning, 160) }</td>
+            <tr
+                class={(group.field.ok == Some(false)).then_some("wrong")}
+                data-field={group.field.name.clone()}
+            >
+                <th scope="row">{ name }</th>
+                <td>
+                    <code>{ hex(piece, &group.bytes) }</code>
+                </td>
+                <td>{ words::shortened(&meaning, 160) }</td>
             </tr>
         }
     };
-    html! { <table class="named-fields"><tbody>{ for groups(&piece.fields).iter().take(rows).map(row) }</tbody></table> }
+    html! {
+        <table class="named-fields">
+            <tbody>{ for groups(&piece.fields).iter().take(rows).map(row) }</tbody>
+        </table>
+    }
 }
 
 fn hex(piece: &Piece, range: &Range<u64>) -> String {
@@ -81,7 +106,11 @@ fn hex(piece: &Piece, range: &Range<u64>) -> String {
 pub(super) fn sector_row(piece: &Piece, is_torn: bool) -> Option<Html> {
     let sector = |range: &Range<u64>| {
         let is_missing = is_torn && bytes_at(piece, range).iter().all(|byte| *byte == 0);
-        html! { <p class={is_missing.then_some("missing")}>{ disk::sector(range.start / SECTOR_BYTES, is_missing) }</p> }
+        html! {
+            <p class={is_missing.then_some("missing")}>
+                { disk::sector(range.start / SECTOR_BYTES, is_missing) }
+            </p>
+        }
     };
     let all = sectors(piece);
     (all.len() > 1).then(|| html! { <div class="sectors">{ for all.iter().map(sector) }</div> })

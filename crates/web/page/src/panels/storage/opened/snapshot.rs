@@ -32,13 +32,17 @@ pub(super) fn draw(canvas: &Canvas<'_>, props: &Props, minor: u32) -> Html {
         <>
             <div class="snapshot-files">{ files::snapshots(canvas) }{ znodes(canvas, props) }</div>
             if let Some(selected) = opened.as_ref().filter(|_| has_parts) {
-                { selected.fate() }{ selected.parts() }{ selected.details(&props.inspected) }
+                { selected.fate() }
+                { selected.parts() }
+                { selected.details(&props.inspected) }
             } else if opened.is_none() {
                 { within("p", "note", inside::NO_SNAPSHOT) }
             }
             <div class="legend">
                 { files::settings(canvas).filter(|_| !canvas.is_raft()) }
-                if canvas.is_raft() { { explained(&disk::explain_snapshots(minor)) } }
+                if canvas.is_raft() {
+                    { explained(&disk::explain_snapshots(minor)) }
+                }
             </div>
         </>
     }
@@ -52,7 +56,8 @@ fn znodes(canvas: &Canvas<'_>, props: &Props) -> Option<Html> {
     Some(html! {
         <>
             if let Some(tree) = state.snapshot.as_ref().filter(|tree| !tree.nodes.is_empty()) {
-                <p>{ disk::IN_SNAPSHOT.html() }</p>{ trees::strip(still, tree, width) }
+                <p>{ disk::IN_SNAPSHOT.html() }</p>
+                { trees::strip(still, tree, width) }
             }
             if let Memory::Tree { snapshots, .. } = props.depth.inside.memory() && canvas.props.part.is_up() {
                 <p class="note">{ words::snapshot_due(snapshots.since, snapshots.count) }</p>
@@ -82,7 +87,9 @@ impl Selected<'_> {
         };
         html! {
             <p class={classes!("note", "fate-of-file", damage.map(|_| "broken"))}>
-                <b>{ fate.html() }</b>{ " " }{ damage.map(disk::unreadable) }
+                <b>{ fate.html() }</b>
+                { " " }
+                { damage.map(disk::unreadable) }
             </p>
         }
     }
@@ -92,14 +99,20 @@ impl Selected<'_> {
             let detail =
                 snapshots::detail(self.canvas, self.position, Some(part.offset + part.length / 2));
             html! {
-                <button class={classes!("tile", part.damage.is_some().then_some("partial corrupt"))}
-                    aria-pressed={(at == self.opened.selected).to_string()} onclick={self.canvas.opening(detail)}>
-                    <code>{ &part.kind }</code><i>{ part.damage.as_ref().unwrap_or(&part.summary).html() }</i>
+                <button
+                    class={classes!("tile", part.damage.is_some().then_some("partial corrupt"))}
+                    aria-pressed={(at == self.opened.selected).to_string()}
+                    onclick={self.canvas.opening(detail)}
+                >
+                    <code>{ &part.kind }</code>
+                    <i>{ part.damage.as_ref().unwrap_or(&part.summary).html() }</i>
                     <small>{ size(part.length) }</small>
                 </button>
             }
         };
-        html! { <div class="file-parts">{ for self.opened.parts.iter().enumerate().map(part) }</div> }
+        html! {
+            <div class="file-parts">{ for self.opened.parts.iter().enumerate().map(part) }</div>
+        }
     }
 
     fn details(&self, inspected: &Inspected) -> Html {
@@ -120,8 +133,11 @@ impl Selected<'_> {
             <>
                 { piece::title(canvas, &piece.kind, piece, inspected.form, flip.unwrap_or_default()) }
                 if inspected.form == Form::Bytes || piece.fields.is_empty() {
-                    <Record piece={piece.clone()} flipped={self.opened.flipped.clone()}
-                        pick={piece::picking(canvas, byte)} />
+                    <Record
+                        piece={piece.clone()}
+                        flipped={self.opened.flipped.clone()}
+                        pick={piece::picking(canvas, byte)}
+                    />
                 } else {
                     { piece::fields(piece, FIELDS_MAX, &disk::snapshot_field) }
                 }

@@ -36,11 +36,20 @@ pub(super) fn draw(
                 { counted(&words::after_transaction(None), format!("{:#x}", tree.zxid)) }
                 { counted(&disk::all_nodes(), count(tree.total)) }
             </p>
-            <Scroll {at} class="keys-list" label={words::NODES} total={tree.total} first={tree.first} rows={tree.nodes.len()}
-                ask={actions.dispatching(PageEvent::Scroll)}>
+            <Scroll
+                {at}
+                class="keys-list"
+                label={words::NODES}
+                total={tree.total}
+                first={tree.first}
+                rows={tree.nodes.len()}
+                ask={actions.dispatching(PageEvent::Scroll)}
+            >
                 <table class="keys-table tree">
                     { columns(&words::NODE_COLUMNS) }
-                    <tbody>{ for tree.nodes.iter().map(|node| row(node, writes, open.contains(&node.path), pointed, &toggle)) }</tbody>
+                    <tbody>
+                        { for tree.nodes.iter().map(|node| row(node, writes, open.contains(&node.path), pointed, &toggle)) }
+                    </tbody>
                 </table>
             </Scroll>
             { explained(&words::TREE_EXPLAINED) }
@@ -67,21 +76,34 @@ fn row(
     });
     html! {
         <>
-            <tr class={classes!(is_open.then_some("whole"), (pointed == Some(&node.path)).then_some("pointed"))}>
+            <tr
+                class={classes!(is_open.then_some("whole"), (pointed == Some(&node.path)).then_some("pointed"))}
+            >
                 <td class="key">
                     <div class="branch">
                         { for (0..depth.min(DEPTH_MAX)).map(|_| html! { <i aria-hidden="true" /> }) }
-                        <button class="pick" aria-expanded={is_open.to_string()} aria-label={node.path.clone()} title={node.path.clone()}
-                            onclick={click}>{ if name.is_empty() { "/" } else { name } }</button>
+                        <button
+                            class="pick"
+                            aria-expanded={is_open.to_string()}
+                            aria-label={node.path.clone()}
+                            title={node.path.clone()}
+                            onclick={click}
+                        >
+                            { if name.is_empty() { "/" } else { name } }
+                        </button>
                     </div>
                     { for ends.or_else(|| node.ends.as_ref().map(ToString::to_string)).map(|ends| html! { <span class="lease">{ ends }</span> }) }
                 </td>
-                <td class="value" title={data.clone()}><div class={write.map(|write| hue(write.color))}>{ data }</div></td>
+                <td class="value" title={data.clone()}>
+                    <div class={write.map(|write| hue(write.color))}>{ data }</div>
+                </td>
                 <td class="number">{ node.version }</td>
                 <td class="number">{ node.children }</td>
                 <td class="number">{ format!("{:#x}", node.mzxid) }</td>
             </tr>
-            if is_open { { details(node) } }
+            if is_open {
+                { details(node) }
+            }
         </>
     }
 }
@@ -103,8 +125,12 @@ fn details(node: &ZnodeView) -> Html {
         ("numChildren", node.children.to_string()),
     ];
     html! {
-        <tr class="past"><td colspan="5"><dl class="stat">
-            { for facts.into_iter().map(|(name, value)| html! { <div><dt>{ name }</dt><dd>{ value }</dd></div> }) }
-        </dl></td></tr>
+        <tr class="past">
+            <td colspan="5">
+                <dl class="stat">
+                    { for facts.into_iter().map(|(name, value)| html! { <div><dt>{ name }</dt><dd>{ value }</dd></div> }) }
+                </dl>
+            </td>
+        </tr>
     }
 }

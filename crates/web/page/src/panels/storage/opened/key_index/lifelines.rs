@@ -34,9 +34,13 @@ pub(super) fn draw(
     html! {
         <>
             <div class="lifelines">
-                <div class="lifeline caption-row"><i />{ caption(index, covered, axis.columns) }</div>
+                <div class="lifeline caption-row">
+                    <i />
+                    { caption(index, covered, axis.columns) }
+                </div>
                 <div class="lifeline numbers">
-                    <span>{ text::REVISION.html() }</span>{ numbers(actions, index, axis) }
+                    <span>{ text::REVISION.html() }</span>
+                    { numbers(actions, index, axis) }
                 </div>
                 // Yew matches children from the end. If their number changed, a new input would end a drag.
                 <>
@@ -44,7 +48,8 @@ pub(super) fn draw(
                     { for index.watches.iter().map(|watch| cursor(watch, index, axis)) }
                     if has_line {
                         <div class="lifeline compaction-line">
-                            <i />{ split(covered, axis.columns, Default::default()) }
+                            <i />
+                            { split(covered, axis.columns, Default::default()) }
                         </div>
                     }
                 </>
@@ -58,8 +63,12 @@ pub(super) fn draw(
 fn split(covered: usize, columns: usize, [left, right]: [Html; 2]) -> Html {
     html! {
         <div class="columns">
-            if covered > 0 { <p class="covered" data-span={covered.to_string()}>{ left }</p> }
-            if covered < columns { <p data-span={(columns - covered).to_string()}>{ right }</p> }
+            if covered > 0 {
+                <p class="covered" data-span={covered.to_string()}>{ left }</p>
+            }
+            if covered < columns {
+                <p data-span={(columns - covered).to_string()}>{ right }</p>
+            }
         </div>
     }
 }
@@ -68,11 +77,18 @@ fn split(covered: usize, columns: usize, [left, right]: [Html; 2]) -> Html {
 fn cursor(watch: &WatchCursor, index: &KeyIndexView, axis: &Axis) -> Html {
     let sent = axis.covered(watch.next - 1) + usize::from(axis.has_older);
     let mut sides = [Html::default(), Html::default()];
-    let text = html! { <span><code>{ &watch.command }</code>{ " " }{ text::watch(watch, index.at) }</span> };
+    let text = html! {
+        <span>
+            <code>{ &watch.command }</code>
+            { " " }
+            { text::watch(watch, index.at) }
+        </span>
+    };
     sides[usize::from(sent * 2 < axis.columns)] = text;
     html! {
         <div class={classes!("lifeline", "watch", (watch.next < index.at).then_some("broken"))}>
-            <i />{ split(sent, axis.columns, sides) }
+            <i />
+            { split(sent, axis.columns, sides) }
         </div>
     }
 }
@@ -94,23 +110,46 @@ fn numbers(actions: &Actions, index: &KeyIndexView, axis: &Axis) -> Html {
         let covered = event.target_unchecked_into::<HtmlInputElement>().value().parse::<usize>();
         PageEvent::Cut(covered.ok().and_then(|count| revisions.get(count.checked_sub(1)?).copied()))
     });
-    let number = |revision: &i64| html! { <code class={(*revision == index.at).then_some("at")}>{ revision }</code> };
+    let number = |revision: &i64| {
+        html! { <code class={(*revision == index.at).then_some("at")}>{ revision }</code> }
+    };
     let empty = axis.columns - count - usize::from(axis.has_older);
     html! {
         <div class="columns">
-            if axis.has_older { <code>{ "…" }</code> }
-            <div class="columns" data-span={count.to_string()}>
+            if axis.has_older {
+                <code>{ "…" }</code>
+            }
+            <div
+                class="columns"
+                data-span={count.to_string()}
+            >
                 { for axis.revisions.iter().map(number) }
-                <input type="range" min="0" max={count.to_string()} value={covered.to_string()} {oninput}
-                    aria-label={words::CUT.spoken()} aria-valuetext={words::revision(index.at)} />
+                <input
+                    type="range"
+                    min="0"
+                    max={count.to_string()}
+                    value={covered.to_string()}
+                    {oninput}
+                    aria-label={words::CUT.spoken()}
+                    aria-valuetext={words::revision(index.at)}
+                />
             </div>
-            if empty > 0 { <i data-span={empty.to_string()} /> }
+            if empty > 0 {
+                <i data-span={empty.to_string()} />
+            }
         </div>
     }
 }
 
 fn legend(index: &KeyIndexView, axis: &Axis) -> Html {
-    let entry = |class: &str, text: String| html! { <span><i class={format!("tile {class}")} />{ text }</span> };
+    let entry = |class: &str, text: String| {
+        html! {
+            <span>
+                <i class={format!("tile {class}")} />
+                { text }
+            </span>
+        }
+    };
     let changes = || index.rows.iter().flat_map(|row| &row.history.changes);
     let has_tombstone =
         changes().any(|it| it.is_tombstone && axis.revisions.contains(&it.revision));
@@ -121,9 +160,15 @@ fn legend(index: &KeyIndexView, axis: &Axis) -> Html {
         changes().filter(|it| !is_gone(it) && !it.is_tombstone).find_map(|it| it.label.as_ref());
     html! {
         <p class="legend">
-            if changes().any(is_gone) { { entry("compacted", goes) } }
-            if let Some(kept) = kept.filter(|_| index.at > 0) { { entry(hue(kept.color()), stays) } }
-            if has_tombstone { { entry("tombstone", tombstone.to_string()) } }
+            if changes().any(is_gone) {
+                { entry("compacted", goes) }
+            }
+            if let Some(kept) = kept.filter(|_| index.at > 0) {
+                { entry(hue(kept.color()), stays) }
+            }
+            if has_tombstone {
+                { entry("tombstone", tombstone.to_string()) }
+            }
         </p>
     }
 }
@@ -145,15 +190,26 @@ impl Key<'_> {
     fn draw(&self) -> Html {
         let Lifeline { key, position, lease, .. } = self.row;
         html! {
-            <div class={classes!("lifeline", "key-row", position.is_none().then_some("removed"))} role="group"
-                aria-label={key.clone()}>
+            <div
+                class={classes!("lifeline", "key-row", position.is_none().then_some("removed"))}
+                role="group"
+                aria-label={key.clone()}
+            >
                 <p title={key.clone()}>
                     <code>{ short_key(key) }</code>
-                    if position.is_none() { <span>{ text::REMOVED.html() }</span> }
-                    if self.row.history.changes.is_empty() { <span>{ text::LATER.html() }</span> }
-                    if *lease != 0 { <span>{ words::lease(*lease) }</span> }
+                    if position.is_none() {
+                        <span>{ text::REMOVED.html() }</span>
+                    }
+                    if self.row.history.changes.is_empty() {
+                        <span>{ text::LATER.html() }</span>
+                    }
+                    if *lease != 0 {
+                        <span>{ words::lease(*lease) }</span>
+                    }
                 </p>
-                <div class="columns">{ for self.axis.spans(self.row).iter().map(|span| self.span(span)) }</div>
+                <div class="columns">
+                    { for self.axis.spans(self.row).iter().map(|span| self.span(span)) }
+                </div>
             </div>
         }
     }
@@ -191,7 +247,9 @@ impl Key<'_> {
         html! {
             <p class={classes!("tile", "run", newest.is_some_and(is_gone).then_some("compacted"))}>
                 <i>{ counted }</i>
-                if let Some(stays) = self.row.history.stays.filter(is_hidden) { <small>{ text::keeps(stays) }</small> }
+                if let Some(stays) = self.row.history.stays.filter(is_hidden) {
+                    <small>{ text::keeps(stays) }</small>
+                }
             </p>
         }
     }
@@ -215,13 +273,21 @@ impl Key<'_> {
         let page = Some(PagePick::Revision(revision.cast_unsigned(), change.sub));
         let detail = Detail { key, page, ..Detail::of(Panel::Keys) };
         html! {
-            <button class={classes!("tile", look, change.is_tombstone.then_some("tombstone"))} {title}
-                data-revision={revision.to_string()} data-name={label.and_then(name_of)}
+            <button
+                class={classes!("tile", look, change.is_tombstone.then_some("tombstone"))}
+                {title}
+                data-revision={revision.to_string()}
+                data-name={label.and_then(name_of)}
                 aria-pressed={(self.selected == page).to_string()}
-                onclick={self.actions.dispatching(move |_| PageEvent::OpenDetail(detail.clone()))}>
+                onclick={self.actions.dispatching(move |_| PageEvent::OpenDetail(detail.clone()))}
+            >
                 <code>{ value }</code>
-                if let Some(name) = name { <i>{ name }</i> }
-                if change.fate == CompactionEffect::Stays { <small>{ text::kept(revision, self.at) }</small> }
+                if let Some(name) = name {
+                    <i>{ name }</i>
+                }
+                if change.fate == CompactionEffect::Stays {
+                    <small>{ text::kept(revision, self.at) }</small>
+                }
             </button>
         }
     }

@@ -54,7 +54,9 @@ pub(super) fn draw(
             <div class="key-index">
                 <div class="place raised tree-index">
                     <div class="heading">
-                        <h3><code>{ text::NAME }</code></h3>
+                        <h3>
+                            <code>{ text::NAME }</code>
+                        </h3>
                         <span class="purpose">{ text::PURPOSE.html() }</span>
                         { index.map(|index| pages(actions, index, &axis, inspected)) }
                     </div>
@@ -63,13 +65,17 @@ pub(super) fn draw(
                 </div>
                 // A preview has its explanation in place of the queue. The fragments keep the number of children
                 // constant, so that Yew keeps the input during a drag.
-                <>{ index.filter(|it| it.at == it.compacted).map(|index| queue(index.compaction.as_ref())) }</>
+                <>
+                    { index.filter(|it| it.at == it.compacted).map(|index| queue(index.compaction.as_ref())) }
+                </>
             </div>
             { on_disk(canvas, state, width) }
             if let Some(index) = index {
                 <div class="picture-acts">
                     { explained(&words::explain_keys(index.compacted, index.revision)) }
-                    if canvas.view.stage.is_none() { { all_keys(actions, store, inspected) } }
+                    if canvas.view.stage.is_none() {
+                        { all_keys(actions, store, inspected) }
+                    }
                 </div>
             }
         </>
@@ -84,8 +90,15 @@ fn pages(actions: &Actions, index: &KeyIndexView, axis: &Axis, inspected: &Inspe
             PageEvent::OpenDetail(Detail { key: key.clone(), ..Detail::of(Panel::Keys) })
         });
         html! {
-            <button class="plain" disabled={position.is_none()} title={word.spoken()} aria-label={word.spoken()}
-                {onclick}>{ sign }</button>
+            <button
+                class="plain"
+                disabled={position.is_none()}
+                title={word.spoken()}
+                aria-label={word.spoken()}
+                {onclick}
+            >
+                { sign }
+            </button>
         }
     };
     let next = Some(index.first + KeyIndexView::KEYS).filter(|next| *next < index.keys);
@@ -95,9 +108,12 @@ fn pages(actions: &Actions, index: &KeyIndexView, axis: &Axis, inspected: &Inspe
         <span class="cutting">
             if index.keys > KeyIndexView::KEYS {
                 <span>{ text::page(index) }</span>
-                { keys(text::PREVIOUS_KEYS, "▴", index.first.checked_sub(1)) }{ keys(text::NEXT_KEYS, "▾", next) }
+                { keys(text::PREVIOUS_KEYS, "▴", index.first.checked_sub(1)) }
+                { keys(text::NEXT_KEYS, "▾", next) }
             }
-            if earlier.is_some() || inspected.until.or(inspected.cut).is_some() { { paging(earlier, &until, &cut) } }
+            if earlier.is_some() || inspected.until.or(inspected.cut).is_some() {
+                { paging(earlier, &until, &cut) }
+            }
         </span>
     }
 }
@@ -121,13 +137,22 @@ fn queue(job: Option<&CompactionView>) -> Html {
         let is_done = at > 0 && at < current;
         html! {
             <li aria-current={(at == current).then_some("step")}>
-                <b>{ name }if is_done { { " ✓" } }</b><span>{ state }</span>
+                <b>
+                    { name }
+                    if is_done {
+                        { " ✓" }
+                    }
+                </b>
+                <span>{ state }</span>
             </li>
         }
     };
     html! {
         <div class="place jobs">
-            <p class="band-name"><b>{ text::QUEUE.html() }</b><span>{ job.map(text::waiting) }</span></p>
+            <p class="band-name">
+                <b>{ text::QUEUE.html() }</b>
+                <span>{ job.map(text::waiting) }</span>
+            </p>
             if let Some(job) = job {
                 <ol>{ for text::passes(job).into_iter().enumerate().map(part) }</ol>
             } else {
@@ -146,9 +171,14 @@ fn on_disk(canvas: &Canvas<'_>, state: &Revisions, width: f64) -> Html {
     let unsynced = database::rows(canvas, (width / 3.0, true), |row| row.loose(&state.unsynced));
     html! {
         <div class="stored-rows">
-            if let Some(tiles) = batch { <div class="batch">{ revisions::batch(canvas, state, tiles) }</div> }
+            if let Some(tiles) = batch {
+                <div class="batch">{ revisions::batch(canvas, state, tiles) }</div>
+            }
             if !state.unsynced.is_empty() {
-                <div class="batch"><b>{ inside::NOT_SYNCED[0].html() }</b>{ unsynced }</div>
+                <div class="batch">
+                    <b>{ inside::NOT_SYNCED[0].html() }</b>
+                    { unsynced }
+                </div>
             }
             <div class="disk">
                 { legend([inside::DISK[0], inside::DATABASE.0], None) }
@@ -160,7 +190,10 @@ fn on_disk(canvas: &Canvas<'_>, state: &Revisions, width: f64) -> Html {
                     }
                     if let Some(numbers) = file.and_then(|file| text::saved(file.compactions)) {
                         <p class="explanation">
-                            if has_compacted { { text::STILL_STORED.html() }{ " " } }
+                            if has_compacted {
+                                { text::STILL_STORED.html() }
+                                { " " }
+                            }
                             { with_code(&numbers) }
                         </p>
                     }
@@ -176,9 +209,14 @@ fn all_keys(actions: &Actions, store: &StoreView, inspected: &Inspected) -> Html
         <details class="explain all-keys">
             <summary>{ text::ALL_KEYS.html() }</summary>
             <p>{ how_many(store) }</p>
-            <Scroll class="keys-list" label={words::KEYS} total={store.total} first={store.first}
+            <Scroll
+                class="keys-list"
+                label={words::KEYS}
+                total={store.total}
+                first={store.first}
                 rows={store.keys.len()}
-                ask={actions.dispatching(PageEvent::Scroll)}>
+                ask={actions.dispatching(PageEvent::Scroll)}
+            >
                 { rows(&store.keys, None, &inspected.open_keys, true, &toggle) }
             </Scroll>
         </details>

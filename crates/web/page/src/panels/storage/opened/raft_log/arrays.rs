@@ -49,7 +49,9 @@ impl<'a> Arrays<'a> {
         let (raft, after) = (self.raft, &self.raft.ents);
         let now = html! {
             <div class="after">
-                <ol class="slots" onkeydown={|event: KeyboardEvent| go_along(&event)}>{ self.row(after, true) }</ol>
+                <ol class="slots" onkeydown={|event: KeyboardEvent| go_along(&event)}>
+                    { self.row(after, true) }
+                </ol>
                 <div class="slots">{ self.markers() }</div>
             </div>
         };
@@ -113,7 +115,8 @@ impl<'a> Arrays<'a> {
                 (self.raft.change.is_some() && first == subject(self.raft)).then_some("subject");
             html! {
                 <li {class} data-index={(first == last).then(|| first.to_string())}>
-                    <span class="position">{ position }</span>{ self.cell(ents, column, is_now) }
+                    <span class="position">{ position }</span>
+                    { self.cell(ents, column, is_now) }
                 </li>
             }
         };
@@ -157,12 +160,17 @@ impl<'a> Arrays<'a> {
         let stop = self.selected.filter(|at| ents.entry(*at).is_some()).unwrap_or(ents.last_index);
         let class = classes!(class, is_selected.then_some("pointed"));
         html! {
-            <button {class} data-state={is_entry.then(|| style(self.state(index)))}
+            <button
+                {class}
+                data-state={is_entry.then(|| style(self.state(index)))}
                 data-name={Reference::Entry(index).id()}
                 title={(index == ents.sentinel.0).then(|| words::SENTINEL.spoken())}
                 aria-pressed={(column.start() == column.end()).then(|| is_selected.to_string())}
                 tabindex={if index == stop { "0" } else { "-1" }}
-                onclick={self.actions.dispatching(move |_| PageEvent::PickEntry(index))}>{ inside }</button>
+                onclick={self.actions.dispatching(move |_| PageEvent::PickEntry(index))}
+            >
+                { inside }
+            </button>
         }
     }
 
@@ -193,15 +201,24 @@ impl<'a> Arrays<'a> {
         html! {
             <>
                 { drawn }
-                if rest > 0 { <p data-span={rest.to_string()} /> }
-                if stale > 0 { <p class="stale" data-span={stale.to_string()}>{ text::STALE.html() }</p> }
+                if rest > 0 {
+                    <p data-span={rest.to_string()} />
+                }
+                if stale > 0 {
+                    <p class="stale" data-span={stale.to_string()}>{ text::STALE.html() }</p>
+                }
             </>
         }
     }
 }
 
 fn title(name: &str, ents: &Ents) -> Html {
-    html! { <p class="array-name"><b>{ with_code(name) }</b><span>{ text::extent(ents) }</span></p> }
+    html! {
+        <p class="array-name">
+            <b>{ with_code(name) }</b>
+            <span>{ text::extent(ents) }</span>
+        </p>
+    }
 }
 
 /// Returns the color and the text of an entry's cell.
@@ -211,7 +228,13 @@ pub(super) fn entry(slot: &Slot) -> (&'static str, Html) {
 }
 
 fn lines(index: u64, content: Html, term: u64) -> Html {
-    html! { <><b class="index">{ index }</b><span class="content">{ content }</span><i>{ text::term(term) }</i></> }
+    html! {
+        <>
+            <b class="index">{ index }</b>
+            <span class="content">{ content }</span>
+            <i>{ text::term(term) }</i>
+        </>
+    }
 }
 
 fn class(fate: Fate) -> &'static str {

@@ -37,16 +37,29 @@ pub(super) fn Lookups(props: &Props) -> Html {
         }
     };
     let result = |(call, result, is_error): (String, String, bool)| {
-        html! { <p><code>{ call }</code>{ " → " }<b class={is_error.then_some("broken")}>{ result }</b></p> }
+        html! {
+            <p>
+                <code>{ call }</code>
+                { " → " }
+                <b class={is_error.then_some("broken")}>{ result }</b>
+            </p>
+        }
     };
     html! {
         <>
-            <div class="arrays" onpointerover={point.clone()} onpointerleave={point}>{ props.children.clone() }</div>
+            <div class="arrays" onpointerover={point.clone()} onpointerleave={point}>
+                { props.children.clone() }
+            </div>
             <div class="lookup">
                 <label>
                     { text::INDEX.html() }
-                    <input type="number" min="0" aria-label={text::INDEX.spoken()}
-                        placeholder={lookup.map(|lookup| lookup.index.to_string())} onchange={choose} />
+                    <input
+                        type="number"
+                        min="0"
+                        aria-label={text::INDEX.spoken()}
+                        placeholder={lookup.map(|lookup| lookup.index.to_string())}
+                        onchange={choose}
+                    />
                 </label>
                 { for lookup.into_iter().flat_map(text::lookup).map(result) }
             </div>

@@ -46,10 +46,15 @@ pub(super) fn draw(
             <div class="raft-log">
                 <div class="place raised ents">
                     <div class="heading">
-                        <h3><code>{ text::ENTS }</code></h3>
+                        <h3>
+                            <code>{ text::ENTS }</code>
+                        </h3>
                         <span class="purpose">{ with_code(text::SLOTS.spoken()) }</span>
                     </div>
-                    <Lookups lookups={raft.lookups.clone()} index={inspected.entry.unwrap_or(raft.ents.last_index)}>
+                    <Lookups
+                        lookups={raft.lookups.clone()}
+                        index={inspected.entry.unwrap_or(raft.ents.last_index)}
+                    >
                         { picture }
                     </Lookups>
                     { earlier_removal(raft) }
@@ -66,7 +71,9 @@ pub(super) fn draw(
 fn sum(sum: &text::Sum) -> Html {
     html! {
         <p class={sum.is_result.then_some("result")}>
-            <span>{ &sum.name }</span><b>{ &sum.value }</b><code>{ &sum.source }</code>
+            <span>{ &sum.name }</span>
+            <b>{ &sum.value }</b>
+            <code>{ &sum.source }</code>
         </p>
     }
 }

@@ -57,9 +57,14 @@ fn unstable(canvas: &Canvas<'_>, actions: &Actions, raft: &RaftView) -> Html {
         html! {
             <li data-index={index.to_string()}>
                 <span class="position">{ format!("[{position}]") }</span>
-                <button class={classes!("entry", "tile", color, pointed)} data-state="unstable"
+                <button
+                    class={classes!("entry", "tile", color, pointed)}
+                    data-state="unstable"
                     data-name={Reference::Entry(index).id()}
-                    onclick={actions.dispatching(move |_| PageEvent::PickEntry(index))}>{ inside }</button>
+                    onclick={actions.dispatching(move |_| PageEvent::PickEntry(index))}
+                >
+                    { inside }
+                </button>
             </li>
         }
     };
@@ -67,7 +72,9 @@ fn unstable(canvas: &Canvas<'_>, actions: &Actions, raft: &RaftView) -> Html {
     html! {
         <div class={classes!("place", "unstable", (!is_used).then_some("quiet"))}>
             <div class="heading">
-                <h3><code>{ text::UNSTABLE }</code></h3>
+                <h3>
+                    <code>{ text::UNSTABLE }</code>
+                </h3>
                 <span class="purpose">{ format!("offset {}", unstable.offset) }</span>
             </div>
             <ol class="slots">{ for unstable.entries.iter().enumerate().map(slot) }</ol>
@@ -78,11 +85,21 @@ fn unstable(canvas: &Canvas<'_>, actions: &Actions, raft: &RaftView) -> Html {
 
 /// Draws the fields of a struct, or why it has none.
 fn fields(name: &'static str, fields: Option<Vec<(Text, String)>>, otherwise: Text) -> Html {
-    let field =
-        |(name, value): (Text, String)| html! { <><dt>{ name.html() }</dt><dd>{ value }</dd></> };
+    let field = |(name, value): (Text, String)| {
+        html! {
+            <>
+                <dt>{ name.html() }</dt>
+                <dd>{ value }</dd>
+            </>
+        }
+    };
     html! {
         <div class="place quiet struct" data-struct={name}>
-            <div class="heading"><h3><code>{ name }</code></h3></div>
+            <div class="heading">
+                <h3>
+                    <code>{ name }</code>
+                </h3>
+            </div>
             if let Some(fields) = fields {
                 <dl>{ for fields.into_iter().map(field) }</dl>
             } else {
