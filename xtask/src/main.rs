@@ -109,14 +109,14 @@ fn run() -> Result<ExitCode, Failure> {
     }
 }
 
-/// Installs the tools for a test tier, which include the tools for `serve`.
+/// Installs the formatter and the tools for a test tier, which include the tools for `serve`.
 fn setup(arguments: &[String]) -> Result<ExitCode, Failure> {
     let is_long = match arguments {
         [] => false,
         [only] if only == "--long" => true,
         _ => return Err("usage: cargo xtask setup [--long]".into()),
     };
-    tools::ensure(&test::tools_of_tier(is_long))?;
+    tools::ensure(&[test::tools_of_tier(is_long), vec![tools::Tool::YewFmt]].concat())?;
     Ok(ExitCode::SUCCESS)
 }
 

@@ -25,6 +25,7 @@ use crate::{Failure, process};
 const WASM_BINDGEN: &str = "0.2.130";
 /// Must match crates/dev/bench/Cargo.toml.
 const GUNGRAUN: &str = "0.20.1";
+const YEW_FMT: &str = "0.6.3";
 const TRUNK: &str = "0.21.14";
 /// The version prefix of acceptable Trunk releases.
 const TRUNK_LINE: &str = "trunk 0.21.";
@@ -60,6 +61,7 @@ pub(crate) enum Tool {
     WasmTarget,
     WasmBindgen,
     Trunk,
+    YewFmt,
     MdBook,
     Node,
     WasmOpt,
@@ -137,6 +139,7 @@ impl Tool {
             Tool::WasmTarget => "the Rust target wasm32-unknown-unknown".to_owned(),
             Tool::WasmBindgen => format!("wasm-bindgen {WASM_BINDGEN}"),
             Tool::Trunk => format!("Trunk {TRUNK}"),
+            Tool::YewFmt => format!("yew-fmt {YEW_FMT}"),
             Tool::MdBook => format!("mdBook {}", mdbook::VERSION),
             Tool::Node => format!("Node.js {NODE_MAJOR_MIN} or later"),
             Tool::WasmOpt => format!("wasm-opt {BINARYEN}"),
@@ -170,6 +173,7 @@ impl Tool {
             | Tool::Pifpaf
             | Tool::Maturin
             | Tool::NewerEtcd => "seconds",
+            Tool::YewFmt => "about a minute, compiled",
             Tool::Gungraun => "about 3 minutes, compiled",
             Tool::WasmBindgen | Tool::MdBook => "seconds; 2 minutes if it must be compiled",
             Tool::Trunk => "seconds; 3 minutes if it must be compiled",
@@ -202,6 +206,7 @@ impl Tool {
                 let pinned = format!("gungraun-runner {GUNGRAUN}");
                 process::output_of("gungraun-runner", &["--version"]) == Some(pinned)
             }
+            Tool::YewFmt => process::output_of("yew-fmt", &["--version"]) == Some(self.name()),
             Tool::Trunk => process::output_of("trunk", &["--version"])
                 .is_some_and(|version| version.starts_with(TRUNK_LINE)),
             Tool::MdBook => mdbook().is_some(),
@@ -262,6 +267,11 @@ impl Tool {
             }
             Tool::WasmBindgen => self.install_wasm_bindgen(),
             Tool::Trunk => self.install_trunk(),
+            Tool::YewFmt => cargo_install(
+                &["yew-fmt", "--version", YEW_FMT, "--locked"],
+                &[],
+                &pinned::root_for("yew-fmt"),
+            ),
             Tool::MdBook => mdbook::install(),
             Tool::Gungraun => cargo_install(
                 &["gungraun-runner", "--version", GUNGRAUN, "--locked"],
@@ -368,6 +378,7 @@ impl Tool {
             Tool::Gungraun => {
                 format!("cargo install gungraun-runner --version {GUNGRAUN} --locked")
             }
+            Tool::YewFmt => format!("cargo install yew-fmt --version {YEW_FMT} --locked"),
             Tool::MdBook => mdbook::by_hand(),
             Tool::ChineseFont => "apt-get install fonts-noto-cjk".to_owned(),
             Tool::Node if cfg!(target_os = "macos") => "brew install node".to_owned(),
