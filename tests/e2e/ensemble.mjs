@@ -40,7 +40,7 @@ async function journey(visitor) {
   const { stages } = await visitor.call("trail");
   const way = ["request", "forwarded", "entry", "record", "synced", "committed", "revision", "reply"];
   same(stages.filter(({ passed }) => passed).map(({ stage }) => stage), way, "the way of the write");
-  same([1, 2, 5, 6].map((at) => stages[at].node), [follower, leader, leader, follower], "where it passes");
+  same([1, 2, 5, 6].map((at) => stages[at].node), [follower, leader, leader, leader], "where it passes");
 
   await visitor.show("Ensemble");
   await visitor.output("crash leader");

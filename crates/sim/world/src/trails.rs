@@ -78,8 +78,6 @@ impl Trails {
         (members, revision): (&[Node], i64),
         observers: Option<Vec<Node>>,
     ) {
-        let counts = |node: &&Node| observers.as_ref().is_none_or(|all| !all.contains(node));
-        let servers = members.iter().filter(counts).count();
         if self.trails.len() == TRAILS_KEPT {
             let followed: Vec<u64> = self.writes().map(|write| write.trail.request).collect();
             let oldest = self.trails.iter().position(|one| !followed.contains(&one.trail.request));
@@ -96,7 +94,6 @@ impl Trails {
                     && observers.is_none()
                     && command.is_committed_by_sync(),
                 compacts: command.compacts(),
-                servers,
                 ..Trail::default()
             },
             proposal: None,

@@ -8,7 +8,9 @@ use sim::console::answer_of;
 use sim::engine::{AnswerBody, Command, Ended, Operation, Progress};
 use sim::rule::MessageKind;
 use sim::trace::TraceEvent;
-use sim::view::{Call, Claim, Outcome, Picture, Response, StageName, StageView, Trail, TrailKind};
+use sim::view::{
+    Call, Claim, Outcome, Picture, Response, StageName, StageView, Trail, TrailKind, TrailStep,
+};
 use sim::world::World;
 
 use super::narrator::{Work, narrator};
@@ -38,15 +40,6 @@ pub(super) struct Request {
     needs_note: bool,
     /// The work that it has started, and on which server.
     work: Option<(Node, Box<dyn Work>)>,
-}
-
-/// Returns the leader that gave a write its position. With a slow disk, it sends the entry before it logs it.
-fn writer(trail: &Trail) -> Option<Node> {
-    trail
-        .steps
-        .iter()
-        .find(|step| matches!(step.kind, TrailKind::Appended | TrailKind::Replicated))?
-        .node
 }
 
 impl Request {
@@ -120,17 +113,12 @@ impl Request {
         let Some(trail) = world.trails().of(self.id) else { return Vec::new() };
         let mut stages = Vec::new();
         for step in trail.steps.iter().filter(|step| step.event == world.event()) {
-            stages.extend(
-                step.node
-                    .and_then(|node| self.of_step(world, trail, step.kind, node))
-                    .into_iter()
-                    .flatten(),
-            );
+            stages.extend(self.of_step(world, trail, step).into_iter().flatten());
         }
         if let Some((node, work)) = &mut self.work {
             stages.extend(std::iter::from_fn(|| work.next_stage(world, *node)));
         }
-        if let Some(writer) = writer(trail) {
+        if let Some(writer) = trail.writer() {
             self.revision = world.machine(writer).last_status().revision;
         }
         stages.extend(self.waiting(world, trail));
@@ -151,9 +139,10 @@ impl Request {
         &mut self,
         world: &World,
         trail: &Trail,
-        kind: TrailKind,
-        node: Node,
+        step: &TrailStep,
     ) -> Option<Vec<StageView>> {
+        let kind = step.kind;
+        let node = step.node?;
         let (narrator, machine) = (narrator(world), world.machine(node));
         let server = machine.server()?;
         if (trail.kind, kind) == (RequestKind::Read, TrailKind::Replied) {
@@ -163,11 +152,11 @@ impl Request {
         }
         // Every server compacts its own keys, and the stages show the one that was asked.
         let is_compaction = self.command.compacts().is_some();
-        let worker = if is_compaction { self.contact } else { writer(trail)? };
+        let worker = if is_compaction { self.contact } else { trail.writer()? };
         if kind == TrailKind::Applied && node == worker {
             self.work = narrator.work(&self.command, machine).map(|work| (node, work));
         }
-        let write = self.write(world, trail).filter(|write| write.node == node)?;
+        let write = trail.is_stage(step).then(|| self.write(world, trail))??;
         // A standalone server has such an entry in memory only until its fsync.
         if narrator.detour(&write.entry, server).is_some() {
             self.detour = Some(write.entry.index);
@@ -193,7 +182,7 @@ impl Request {
     }
 
     fn write<'a>(&self, world: &'a World, trail: &'a Trail) -> Option<Write<'a>> {
-        let node = writer(trail)?;
+        let node = trail.writer()?;
         let members = world.machine(node).server()?.members().into_iter();
         Some(Write {
             world,
@@ -231,7 +220,7 @@ impl Request {
             _ if !world.reaches_majority(node) => {
                 say!("The request waits: {node} reaches no majority.")
             }
-            Some(leader) if writer(trail).is_none() => return Some(self.forwarded(leader)),
+            Some(leader) if trail.writer().is_none() => return Some(self.forwarded(leader)),
             _ if world.machine(node).last_status().leader.is_none() => {
                 say!("The request waits: {node} knows no leader.")
             }

@@ -186,7 +186,7 @@ fn a_write_goes_from_an_observer_to_the_leader_and_only_the_disks_of_voters_coun
         let steps = trail.steps.iter().filter(move |step| step.kind == kind);
         steps.map(|step| (step.node.unwrap().0, step.peer.map(|peer| peer.0))).collect::<Vec<_>>()
     };
-    assert_eq!((trail.servers, at(TrailKind::Forwarded)), (3, vec![(4, Some(3))]));
+    assert_eq!(at(TrailKind::Forwarded), [(4, Some(3))]);
     assert_eq!((at(TrailKind::Appended).len(), at(TrailKind::Synced).len()), (4, 3));
     assert_eq!((at(TrailKind::Committed)[0], at(TrailKind::Replied)[0]), ((3, None), (4, None)));
     assert_eq!(at(TrailKind::Applied).len(), 4);

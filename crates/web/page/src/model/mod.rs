@@ -36,6 +36,5 @@ pub(crate) mod storage;
 pub(crate) mod story;
 pub(crate) mod strip;
 pub(crate) mod timeline;
-pub(crate) mod trail;
 pub(crate) mod unsaved;
 pub(crate) mod view_model;

@@ -4,11 +4,10 @@ use phrase::Phrase;
 use serde::Serialize;
 use serde_wasm_bindgen::Serializer;
 use sim_view::timeline::Mark;
-use sim_view::{Ending, RunRow, Trail};
+use sim_view::{Ending, RunRow, Trail, TrailStep};
 use wasm_bindgen::JsValue;
 
 use crate::model::scenarios::Scenario;
-use crate::model::trail::{NamedStep, stages};
 use web_protocol::ConsoleAnswer;
 
 /// Converts a result, with 64-bit integers as `BigInt` and `None` as `null`.
@@ -83,7 +82,7 @@ pub(super) struct RequestTrace<'a> {
     line: &'a str,
     request: u64,
     outcome: Option<&'static str>,
-    stages: Vec<TraceStep>,
+    stages: Vec<TraceStage>,
 }
 
 impl<'a> RequestTrace<'a> {
@@ -92,13 +91,13 @@ impl<'a> RequestTrace<'a> {
             line: &trail.command,
             request: trail.request,
             outcome: trail.ending().map(Ending::name),
-            stages: stages(trail).iter().map(|step| TraceStep::of(trail, step)).collect(),
+            stages: trail.stages().into_iter().map(|stage| TraceStage::of(trail, stage)).collect(),
         }
     }
 }
 
 #[derive(Serialize)]
-struct TraceStep {
+struct TraceStage {
     stage: &'static str,
     passed: bool,
     event: Option<u64>,
@@ -112,17 +111,17 @@ struct TraceStep {
     revision: Option<i64>,
 }
 
-impl TraceStep {
-    fn of(trail: &Trail, step: &NamedStep) -> Self {
-        let passed = step.is_passed;
+impl TraceStage {
+    fn of(trail: &Trail, (stage, step): (&'static str, Option<&TrailStep>)) -> Self {
+        let passed = step.filter(|step| trail.has_passed(step));
         Self {
-            stage: step.name,
-            passed,
-            event: step.event,
-            node: step.node.filter(|_| passed).map(|node| node.to_string()),
-            index: trail.index.filter(|_| passed),
-            term: trail.term.filter(|_| passed),
-            revision: trail.revision.filter(|_| passed),
+            stage,
+            passed: passed.is_some(),
+            event: step.map(|step| step.event),
+            node: passed.and_then(|step| trail.server_of(step)).map(|node| node.to_string()),
+            index: passed.and(trail.index),
+            term: passed.and(trail.term),
+            revision: passed.and(trail.revision),
         }
     }
 }
