@@ -93,6 +93,23 @@ const PAGE: Stack = Stack {
     covers_tests: true,
 };
 
+const WORKER: Stack = Stack {
+    crates: &["web/worker"],
+    layers: &[
+        "tests",
+        "shell search",
+        "session",
+        "persistence",
+        "run",
+        "steps",
+        "playback",
+        "console",
+        "journal",
+        "position reply welcome",
+    ],
+    covers_tests: false,
+};
+
 impl Stack {
     /// Returns a module's layer, and the modules that it is joined with.
     fn place(&self, module: &str) -> Option<(usize, &str)> {
@@ -120,7 +137,7 @@ impl Stack {
 #[test]
 fn layers_import_only_downwards() {
     let mut violations = Vec::new();
-    for stack in [SIMULATOR, SERVE, DIRECTORIES, PAGE] {
+    for stack in [SIMULATOR, SERVE, DIRECTORIES, PAGE, WORKER] {
         for folder in stack.crates {
             let (lib, files) = (source::lib(folder), sources(folder));
             let imports = files.iter().flat_map(|file| file.imports(false)).count();

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::base::Node;
+use crate::timeline::BranchId;
 use crate::{Cause, Metric, Sample, Sizes, SlowWrite};
 
 /// One server's curves. Their size is bounded, however long the run is.
@@ -31,7 +32,7 @@ pub enum Dashed {
     #[default]
     Original,
     /// The branch with this ID.
-    Branch(u32),
+    Branch(BranchId),
     /// No run.
     Nothing,
 }
@@ -40,7 +41,7 @@ pub enum Dashed {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DashedView {
     /// Its branch.
-    pub branch: u32,
+    pub branch: BranchId,
     /// Whether it is the original of the other run.
     pub is_original: bool,
     /// The curves of the same server.

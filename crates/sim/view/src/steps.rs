@@ -4,6 +4,7 @@ use phrase::Phrase;
 use serde::{Deserialize, Serialize};
 
 use crate::base::Tone;
+use crate::timeline::BranchId;
 use crate::{Comparison, StepsForm};
 
 /// A step, something that the cluster does unasked after one, or a changed setting.
@@ -61,7 +62,7 @@ pub struct StepsView {
     /// Whether there is a stage after it.
     pub has_next: bool,
     /// The branch that has these steps. Each change starts another.
-    pub branch: u32,
+    pub branch: BranchId,
     /// The title that a link's author has given the run.
     pub title: String,
     /// That author's note about the whole run.
@@ -71,7 +72,7 @@ pub struct StepsView {
     /// Set if the run is an edit of another run.
     pub comparison: Option<Comparison>,
     /// The branch with that original, or else with the newest edit of this run.
-    pub counterpart: Option<u32>,
+    pub counterpart: Option<BranchId>,
     /// The open form.
     pub form: Option<StepsForm>,
 }

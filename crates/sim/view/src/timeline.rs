@@ -9,6 +9,10 @@ use crate::base::Node;
 /// The default name of the first branch.
 pub const MAIN: &str = "main";
 
+/// Identifies a branch of a run. The first branch is 0, and later ones have higher numbers.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct BranchId(pub u32);
+
 /// A notable event.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Mark {

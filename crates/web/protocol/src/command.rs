@@ -1,6 +1,7 @@
 //! The commands that the page sends to the simulation worker.
 
 use serde::{Deserialize, Serialize};
+use sim_view::timeline::BranchId;
 use sim_view::{Node, Window};
 
 use crate::{Booted, Caption, RunId, Speed};
@@ -97,7 +98,7 @@ pub enum Command {
         /// Identifies the reply.
         id: RequestId,
         /// The branch whose steps the user saw.
-        branch: u32,
+        branch: BranchId,
         /// The edit.
         act: StepsAct,
     },
@@ -123,11 +124,11 @@ pub enum Command {
     },
     /// Plays to the story's next stop, fast-forwarding through idle periods.
     PlayToStop,
-    /// Goes to a step of the story, and pauses there.
-    GoToStep {
+    /// Goes to a stop of the story, which is a note or a question, and pauses there.
+    GoToStop {
         /// Counted from 1.
         number: u32,
-        /// Whether to play from the previous step, within five seconds, instead of jumping.
+        /// Whether to play from the previous stop, within five seconds, instead of jumping.
         is_animated: bool,
     },
     /// Answers the story's current question and resumes the run.
@@ -138,10 +139,10 @@ pub enum Command {
     /// Pauses the run.
     Pause,
     /// Pauses and runs this many events.
-    Step {
+    RunEvents {
         /// Identifies the reply, which is sent once the events have executed.
         id: RequestId,
-        /// Events, at most [`STEP_EVENTS_MAX`] at a time.
+        /// Events, at most [`RUN_EVENTS_MAX`] at a time.
         count: u32,
     },
     /// Seeks backward or forward to an event, and pauses there.
@@ -174,7 +175,7 @@ pub enum Command {
         /// Identifies the reply.
         id: RequestId,
         /// The branch's ID, as in [`Event::Timeline`](crate::Event::Timeline).
-        branch: u32,
+        branch: BranchId,
         /// The operation.
         act: BranchAct,
     },
@@ -271,8 +272,8 @@ pub enum Command {
         /// Identifies the reply.
         id: RequestId,
     },
-    /// Asks for [`Answer::Step`](crate::Answer::Step): the step of the open story that a line of its scenario belongs to.
-    StepAtLine {
+    /// Asks for [`Answer::Stop`](crate::Answer::Stop): the stop of the open story that a line of its scenario belongs to.
+    StopAtLine {
         /// Identifies the reply.
         id: RequestId,
         /// The line, counted from 1.
@@ -303,13 +304,13 @@ pub enum Command {
         /// The copies.
         backup: crate::reader::Backup,
     },
-    /// Asks for [`Answer::View`](crate::Answer::View): Storage at a step of another story, which is not opened.
-    StoryStep {
+    /// Asks for [`Answer::View`](crate::Answer::View): Storage at a stop of another story, which is not opened.
+    StoryStop {
         /// Identifies the reply.
         id: RequestId,
         /// The story's scenario.
         text: String,
-        /// The step, counted from 1.
+        /// The stop, counted from 1.
         number: u32,
     },
     /// Asks for [`Answer::File`](crate::Answer::File): a server's files as a `.tar.gz` archive.
@@ -444,15 +445,15 @@ pub enum ExerciseAct {
     Check,
 }
 
-/// Maximum number of events in one [`Command::Step`].
-pub const STEP_EVENTS_MAX: u32 = 100_000;
+/// Maximum number of events in one [`Command::RunEvents`].
+pub const RUN_EVENTS_MAX: u32 = 100_000;
 
 /// The server and the list windows that frames should contain.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[expect(clippy::struct_excessive_bools, reason = "each part is chosen independently")]
 pub struct Selection {
-    /// A server name, such as `n1`. With `None`, frames contain only the cluster summary.
-    pub node: Option<String>,
+    /// With `None`, frames contain only the cluster summary.
+    pub node: Option<Node>,
     /// Whether the logs of all servers are shown.
     pub has_logs: bool,
     /// Whether the servers are compared.

@@ -51,7 +51,7 @@ impl Command {
                     | Command::Discard(_)
                     | Command::Caption { .. }
                     | Command::LinkText { .. }
-                    | Command::StoryStep { .. }
+                    | Command::StoryStop { .. }
             )
     }
 
@@ -95,9 +95,9 @@ impl Command {
                 Command::Go(_)
                     | Command::Play { .. }
                     | Command::PlayToStop
-                    | Command::GoToStep { .. }
+                    | Command::GoToStop { .. }
                     | Command::Predict { .. }
-                    | Command::Step { .. }
+                    | Command::RunEvents { .. }
                     | Command::Seek { .. }
                     | Command::SeekTime { .. }
                     | Command::Find { .. }
@@ -117,7 +117,7 @@ impl Command {
             | Command::Perform { id, .. }
             | Command::Task { id, .. }
             | Command::Recovery { id, .. }
-            | Command::Step { id, .. }
+            | Command::RunEvents { id, .. }
             | Command::Seek { id, .. }
             | Command::Find { id, .. }
             | Command::Branch { id, .. }
@@ -136,11 +136,11 @@ impl Command {
             | Command::Begin { id, .. }
             | Command::Text { id }
             | Command::Flushed { id }
-            | Command::StepAtLine { id, .. }
+            | Command::StopAtLine { id, .. }
             | Command::Moves { id, .. }
             | Command::Exercise { id, .. }
             | Command::Rehearse { id, .. }
-            | Command::StoryStep { id, .. }
+            | Command::StoryStop { id, .. }
             | Command::Disk { id, .. }
             | Command::Archive { id, .. }
             | Command::State { id }
@@ -168,7 +168,7 @@ impl Command {
             | Command::FixedSpeed(_)
             | Command::Play { .. }
             | Command::PlayToStop
-            | Command::GoToStep { .. }
+            | Command::GoToStop { .. }
             | Command::Predict { .. }
             | Command::Pause
             | Command::SeekTime { .. }

@@ -3,11 +3,11 @@
 use phrase::Phrase;
 use serde::{Deserialize, Serialize};
 use sim_view::Node;
-use sim_view::timeline::Mark;
+use sim_view::timeline::{BranchId, Mark};
 
 use crate::{
-    Answer, Caption, ConsoleAnswer, Entry, Refusal, RequestId, RunId, SessionId, StorageStatus,
-    StoredSession, Unsaved,
+    Answer, Caption, ConsoleAnswer, Entry, Refusal, RequestId, RunId, RunKind, SessionId,
+    StorageStatus, StoredSession, Unsaved,
 };
 
 /// A message from the worker to the UI.
@@ -22,6 +22,8 @@ pub enum Event {
     Engine {
         /// The ID that commands for this session must name.
         run: RunId,
+        /// What the run is.
+        kind: RunKind,
         /// As a scenario names it: `etcd`.
         name: String,
         /// Whether the servers form a ZooKeeper ensemble.
@@ -33,6 +35,8 @@ pub enum Event {
         /// The same for the programs of the terminal.
         programs: Vec<Usage>,
     },
+    /// The run's kind from now on.
+    Kind(RunKind),
     /// The simulated release from now on, because the open branch has other settings.
     Version(Option<String>),
     /// The user's first change has saved the open run as a copy. This stored session was the user's cluster before.
@@ -59,9 +63,9 @@ pub enum Event {
         /// In the order in which they began.
         branches: Vec<BranchView>,
         /// The current branch.
-        on: u32,
+        on: BranchId,
         /// The branch with the later actions, if an action in the past has just started the current branch.
-        left: Option<u32>,
+        left: Option<BranchId>,
         /// Whether a store would have no room for the current branch, once another branch starts.
         is_full: bool,
         /// The current branch's markers, oldest first.
@@ -100,7 +104,7 @@ pub struct Usage {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BranchView {
     /// The branch's ID.
-    pub id: u32,
+    pub id: BranchId,
     /// The branch's name, which the user can change.
     pub name: String,
     /// The event after which it diverged from its parent.
@@ -131,10 +135,8 @@ pub struct Booted {
 /// How the current session was opened.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Opening {
-    /// Welcome's cluster, in memory.
-    Welcome,
-    /// A new cluster.
-    Fresh,
+    /// At its beginning. Its [`RunKind`] says what it is.
+    New,
     /// From IndexedDB: every server boots from its own disk.
     Recovered(Recovery),
     /// The user's cluster, as it was left.
@@ -154,10 +156,6 @@ pub enum Opening {
         /// What its sender added.
         caption: Caption,
     },
-    /// From a scenario, paused at its beginning, in memory.
-    Scenario,
-    /// As a mirror of a cluster that serves external clients.
-    Live,
     /// From a file, in memory: every server boots from its own disk.
     File(Recovery),
     /// From data directories, in memory and paused.
@@ -174,8 +172,9 @@ pub enum Opening {
 
 impl Opening {
     /// Whether it is about the user's own cluster.
-    pub fn is_own(&self) -> bool {
-        matches!(self, Self::Fresh | Self::Recovered(_) | Self::Resumed | Self::Waiting)
+    pub fn is_own(&self, kind: RunKind) -> bool {
+        matches!(self, Self::Recovered(_) | Self::Resumed | Self::Waiting)
+            || *self == Self::New && kind == RunKind::Own
     }
 }
 

@@ -29,6 +29,7 @@ pub mod element;
 mod envelope;
 mod event;
 mod frame;
+mod kind;
 mod limit;
 pub mod quantity;
 pub mod reader;
@@ -40,13 +41,14 @@ mod wire;
 
 pub use caption::Caption;
 pub use command::{
-    BranchAct, Command, ExerciseAct, Move, ROWS_MAX, RequestId, STEP_EVENTS_MAX, Selection,
+    BranchAct, Command, ExerciseAct, Move, ROWS_MAX, RUN_EVENTS_MAX, RequestId, Selection,
     SessionAct, StepsAct,
 };
 pub use crash_test::{CrashTestAct, CrashTestLink};
 pub use envelope::{Envelope, RunId, Target};
 pub use event::{Booted, BranchView, ConsoleLine, Event, Opening, Recovery, Usage};
 pub use frame::{Frame, FrameError, Playback, Span};
+pub use kind::{Rules, RunKind, Saved};
 pub use limit::{Limit, TooLarge};
 pub use reply::{Answer, ConsoleAnswer, NodeState, Refusal, SessionState};
 pub use speed::{Speed, SpeedError};

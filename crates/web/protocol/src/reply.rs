@@ -38,8 +38,8 @@ pub enum Answer {
     File(Vec<u8>),
     /// Each file's path, length and bytes. Trailing zeros are omitted from the bytes.
     Disk(Vec<(String, u64, Vec<u8>)>),
-    /// A step, counted from 1. A challenge has one step, and a run without a story has none.
-    Step(Option<u32>),
+    /// A story's stop, counted from 1. A challenge has one, and a run without a story has none.
+    Stop(Option<u32>),
     /// A view of another run.
     View(Box<View>),
     /// The run's timeline markers, oldest first.
@@ -140,6 +140,12 @@ pub enum Refusal {
         /// The error message.
         message: Phrase,
     },
+}
+
+impl From<Phrase> for Refusal {
+    fn from(message: Phrase) -> Refusal {
+        Refusal::NotPossible { message }
+    }
 }
 
 impl From<StorageStatus> for Refusal {

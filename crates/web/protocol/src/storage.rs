@@ -189,10 +189,8 @@ pub struct UnsavedRun {
 /// Why a session is only in memory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum MemoryReason {
-    /// The run comes from a link or a scenario. The stored session is untouched.
+    /// The run is not the user's cluster, and no copy of it is saved. The stored session is untouched.
     Visiting,
-    /// Welcome shows the run.
-    Welcome,
     /// The browser offers no IndexedDB.
     NoStorage,
     /// The user chose this after IndexedDB failed.

@@ -16,7 +16,7 @@ use super::directory::Directory;
 use super::dropped::{self, Dropped};
 use web_protocol::reader::{Bootable, Question, ReaderReply};
 use web_store::{Stored, file};
-use web_worker::revive::revive;
+use web_worker::persistence::revive;
 
 const CLUSTER: &str = "cluster etcd nodes=3 seed=7 segment=16KB snapshot-count=60 catch-up=10
 2s load put key=user/{0..9} value=40B rate=50/s for=3s

@@ -17,8 +17,11 @@ use ordered::{Map, Set};
 use phrase::{Phrase, say};
 use sim::world::World;
 use sim_tools::steps::{Commentary, Edit, Group, Groups};
+use sim_tools::timeline::BranchId;
 
 use web_protocol::{Answer, ConsoleAnswer, ConsoleLine, Event, Refusal, RequestId};
+
+use crate::position::Time;
 
 /// The IDs of the lines that the worker enters itself. The UI counts up from 1, and scripts down from the top.
 pub const OWN_LINES: Range<RequestId> = 1 << 31..3 << 30;
@@ -40,9 +43,9 @@ const OUTPUT_BYTES_MAX: usize = 4 << 10;
 #[derive(Debug, Default)]
 pub struct Journal {
     /// Each branch's lines, in time order.
-    branches: Map<u32, Vec<ConsoleLine>>,
-    groups: Map<u32, Groups>,
-    commentaries: Map<u32, Commentary>,
+    branches: Map<BranchId, Vec<ConsoleLine>>,
+    groups: Map<BranchId, Groups>,
+    commentaries: Map<BranchId, Commentary>,
     no_commentary: Commentary,
     edit: Option<UnfinishedEdit>,
     /// Lines whose answer is known and must not be shown yet.
@@ -50,7 +53,7 @@ pub struct Journal {
     /// Counts the changes.
     changes: u64,
     /// The state last sent to the UI.
-    told: Option<JournalVersion>,
+    sent: Option<JournalVersion>,
 }
 
 #[derive(Debug)]
@@ -64,14 +67,14 @@ enum UnfinishedEdit {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct JournalVersion {
     changes: u64,
-    branch: u32,
+    branch: BranchId,
     lines: usize,
     answers: usize,
 }
 
 impl Journal {
     /// Records a typed line.
-    pub fn typed(&mut self, branch: u32, line: ConsoleLine) {
+    pub fn typed(&mut self, branch: BranchId, line: ConsoleLine) {
         self.changes += 1;
         let lines = self.branches.get_or_default(branch);
         // Make room first, because a line that is typed in the past can be the oldest.
@@ -105,7 +108,12 @@ impl Journal {
     }
 
     /// Starts a branch with its parent's lines up to the branch point, and with the groups of its world's lines.
-    pub fn branched(&mut self, from: u32, (branch, world): (u32, &World), at_ns: u64) {
+    pub fn branched(
+        &mut self,
+        from: BranchId,
+        (branch, world): (BranchId, &World),
+        Time(at_ns): Time,
+    ) {
         *self.groups_mut(branch) = self.groups(from).clone();
         self.groups_mut(branch).keep_lines_of(world);
         *self.commentary_mut(branch) = self.commentary(from).clone();
@@ -120,15 +128,15 @@ impl Journal {
     }
 
     /// Returns the lines for the UI if they have changed, either up to an earlier time or all of them.
-    pub fn news(&mut self, branch: u32, until_ns: Option<u64>) -> Option<Event> {
-        let until_ns = until_ns.unwrap_or(u64::MAX);
+    pub fn news(&mut self, branch: BranchId, until: Option<Time>) -> Option<Event> {
+        let Time(until_ns) = until.unwrap_or(Time(u64::MAX));
         let all = self.branches.get(&branch).map_or(&[][..], Vec::as_slice);
         let lines = &all[..all.partition_point(|line| line.at_ns <= until_ns)];
         let is_shown =
             |line: &ConsoleLine| is_answered(line, until_ns) && !self.held.contains(&line.id);
         let answers = lines.iter().filter(|line| is_shown(line)).count();
-        let told = JournalVersion { changes: self.changes, branch, lines: lines.len(), answers };
-        if self.told == Some(told) {
+        let sent = JournalVersion { changes: self.changes, branch, lines: lines.len(), answers };
+        if self.sent == Some(sent) {
             return None;
         }
         let shown = |line: &ConsoleLine| ConsoleLine {
@@ -136,29 +144,29 @@ impl Journal {
             ..line.clone()
         };
         let lines = lines.iter().map(shown).collect();
-        self.told = Some(told);
+        self.sent = Some(sent);
         Some(Event::Console(lines))
     }
 
     /// Returns a branch's groups.
-    pub fn groups(&self, branch: u32) -> &Groups {
+    pub fn groups(&self, branch: BranchId) -> &Groups {
         static NONE: Groups = Groups::NONE;
         self.groups.get(&branch).unwrap_or(&NONE)
     }
 
     /// Returns a branch's groups, to change them.
-    pub fn groups_mut(&mut self, branch: u32) -> &mut Groups {
+    pub fn groups_mut(&mut self, branch: BranchId) -> &mut Groups {
         self.changes += 1;
         self.groups.get_or_default(branch)
     }
 
     /// Returns a branch's commentary.
-    pub fn commentary(&self, branch: u32) -> &Commentary {
+    pub fn commentary(&self, branch: BranchId) -> &Commentary {
         self.commentaries.get(&branch).unwrap_or(&self.no_commentary)
     }
 
     /// Returns a branch's commentary, to change it.
-    pub fn commentary_mut(&mut self, branch: u32) -> &mut Commentary {
+    pub fn commentary_mut(&mut self, branch: BranchId) -> &mut Commentary {
         self.changes += 1;
         self.commentaries.get_or_default(branch)
     }
@@ -201,15 +209,15 @@ impl Journal {
     }
 
     /// Forgets a branch.
-    pub fn remove(&mut self, branch: u32) {
+    pub fn remove(&mut self, branch: BranchId) {
         self.branches.remove(&branch);
         self.groups.remove(&branch);
         self.commentaries.remove(&branch);
     }
 
     /// Makes the next news complete.
-    pub fn forget_what_was_told(&mut self) {
-        self.told = None;
+    pub fn forget_what_was_sent(&mut self) {
+        self.sent = None;
     }
 
     /// Returns the change counter, which determines when to store the transcript.
@@ -218,10 +226,10 @@ impl Journal {
     }
 
     /// Encodes these branches for the store, keeping the newest lines and truncating long outputs.
-    pub fn encode(&self, branches: &[u32]) -> Vec<u8> {
+    pub fn encode(&self, branches: &[BranchId]) -> Vec<u8> {
         let trailer = self.encode_trailer(branches);
         let mut bytes = 0;
-        let mut newest = |branch: &u32| {
+        let mut newest = |branch: &BranchId| {
             let lines = self.branches.get(branch).map_or(&[][..], Vec::as_slice);
             let mut kept: Vec<ConsoleLine> = Vec::new();
             for line in lines.iter().rev().map(shortened) {
@@ -242,13 +250,15 @@ impl Journal {
             .concat()
     }
 
-    fn encode_trailer(&self, branches: &[u32]) -> Vec<u8> {
+    fn encode_trailer(&self, branches: &[BranchId]) -> Vec<u8> {
         let groups: Vec<&[Group]> = branches.iter().map(|id| self.groups(*id).as_slice()).collect();
         // A restored branch has its position as its ID.
-        let renumbered = |id: &u32| {
+        let renumbered = |id: &BranchId| {
             let mut commentary = self.commentary(*id).clone();
-            let original =
-                (0..).zip(branches).find(|(_, id)| Some(**id) == commentary.original_branch);
+            let original = (0..)
+                .map(BranchId)
+                .zip(branches)
+                .find(|(_, id)| Some(**id) == commentary.original_branch);
             commentary.original_branch = original.map(|(position, _)| position);
             commentary
         };
@@ -282,8 +292,8 @@ impl Journal {
         };
         let edit =
             if trailer.is_empty() { None } else { Some(postcard::from_bytes(trailer).ok()?) };
-        let commentaries = (0..).zip(commentaries).collect();
-        let groups = (0..).zip(groups.into_iter().map(Groups::from)).collect();
+        let commentaries = (0..).map(BranchId).zip(commentaries).collect();
+        let groups = (0..).map(BranchId).zip(groups.into_iter().map(Groups::from)).collect();
         // Count down, since the IDs of new lines count up.
         for (line, count) in branches.iter_mut().flatten().zip(1..) {
             line.id = RequestId::MAX - count;
@@ -291,7 +301,7 @@ impl Journal {
             line.answer.get_or_insert_with(lost);
         }
         Some(Journal {
-            branches: (0..).zip(branches).collect(),
+            branches: (0..).map(BranchId).zip(branches).collect(),
             groups,
             commentaries,
             edit: edit.map(UnfinishedEdit::Postponed),
@@ -353,8 +363,10 @@ mod tests {
 
     /// Each line's id and output, as the page sees them.
     fn shown(journal: &mut Journal, branch: u32, until_ns: Option<u64>) -> Vec<(u32, String)> {
-        journal.told = None;
-        let Some(Event::Console(lines)) = journal.news(branch, until_ns) else { panic!("news") };
+        journal.sent = None;
+        let Some(Event::Console(lines)) = journal.news(BranchId(branch), until_ns.map(Time)) else {
+            panic!("news")
+        };
         let said = |line: ConsoleLine| {
             let answer = line.answer.map(|answer| answer.error.unwrap_or(answer.output));
             (line.id, answer.unwrap_or_default().into_english())
@@ -365,7 +377,7 @@ mod tests {
     #[test]
     fn an_earlier_moment_has_the_lines_and_answers_up_to_it() {
         let mut journal = Journal::default();
-        journal.typed(0, line(1, 10));
+        journal.typed(BranchId(0), line(1, 10));
         journal.answered(1, &Ok(answer("OK", 5)));
         assert_eq!(
             shown(&mut journal, 0, None),
@@ -373,25 +385,32 @@ mod tests {
             "its reply waits for the store"
         );
         journal.replied(1);
-        journal.typed(0, line(2, 30));
+        journal.typed(BranchId(0), line(2, 30));
         let ok = |id| (id, "OK".to_owned());
         assert_eq!(shown(&mut journal, 0, None), [ok(1), (2, String::new())]);
         assert_eq!(shown(&mut journal, 0, Some(20)), [ok(1)]);
         assert_eq!(shown(&mut journal, 0, Some(14)), [(1, String::new())]);
         assert_eq!(shown(&mut journal, 0, Some(9)), []);
-        assert!(journal.news(0, Some(8)).is_none(), "nothing else is to be seen there");
+        assert!(
+            journal.news(BranchId(0), Some(Time(8))).is_none(),
+            "nothing else is to be seen there"
+        );
     }
 
     #[test]
     fn a_branch_has_the_common_lines_and_its_own() {
         let mut journal = Journal::default();
         for (id, at_ns) in [(1, 10), (2, 20), (3, 30)] {
-            journal.typed(0, line(id, at_ns));
+            journal.typed(BranchId(0), line(id, at_ns));
             journal.answered(id, &Ok(answer("OK", 5)));
             journal.replied(id);
         }
-        journal.branched(0, (1, &World::new(sim::scenario::ClusterSpec::default())), 22);
-        journal.typed(1, line(4, 23));
+        journal.branched(
+            BranchId(0),
+            (BranchId(1), &World::new(sim::scenario::ClusterSpec::default())),
+            Time(22),
+        );
+        journal.typed(BranchId(1), line(4, 23));
         let ids = |lines: Vec<(u32, String)>| lines.iter().map(|(id, _)| *id).collect::<Vec<_>>();
         let branch = shown(&mut journal, 1, None);
         assert!(branch[1].1.contains("another branch"), "its answer came later: {branch:?}");
@@ -402,8 +421,8 @@ mod tests {
     #[test]
     fn full_journal_keeps_a_new_line_before_all_others() {
         let mut journal = Journal::default();
-        (10..1_000).for_each(|id| journal.typed(0, line(id, id.into())));
-        journal.typed(0, line(1, 1));
+        (10..1_000).for_each(|id| journal.typed(BranchId(0), line(id, id.into())));
+        journal.typed(BranchId(0), line(1, 1));
         assert_eq!(shown(&mut journal, 0, Some(1)), [(1, String::new())]);
         assert_eq!(shown(&mut journal, 0, None).len(), LINES_MAX);
     }
@@ -412,11 +431,11 @@ mod tests {
     fn what_is_stored_reads_back_and_is_bounded() {
         let mut journal = Journal::default();
         for id in 1..1_000 {
-            journal.typed(0, line(id, u64::from(id)));
+            journal.typed(BranchId(0), line(id, u64::from(id)));
             journal.answered(id, &Ok(answer(&"é".repeat(3_000), 0)));
         }
-        journal.typed(0, line(1_000, 1_000));
-        let stored = journal.encode(&[0, 7]);
+        journal.typed(BranchId(0), line(1_000, 1_000));
+        let stored = journal.encode(&[0, 7].map(BranchId));
         assert!(stored.len() <= STORED_BYTES_MAX + 16, "{} bytes", stored.len());
         let mut read = Journal::decode(&stored).expect("our own");
         let lines = shown(&mut read, 0, None);
@@ -425,7 +444,7 @@ mod tests {
         assert!(
             Journal::decode(&[FORMAT + 1]).is_none() && Journal::decode(&[FORMAT, 9]).is_none()
         );
-        assert!(Journal::default().encode(&[0]).is_empty());
+        assert!(Journal::default().encode(&[BranchId(0)]).is_empty());
         assert!(Journal::decode(&[]).is_some());
     }
 
@@ -433,10 +452,12 @@ mod tests {
     fn tasks_of_an_earlier_release_become_groups() {
         let mut journal = Journal::default();
         let ids = [1, OWN_LINES.start + 1, CONTINUED_LINES.start + 2, CONTINUED_LINES.start + 3, 2];
-        ids.into_iter().zip(1..).for_each(|(id, at_ns)| journal.typed(0, line(id, at_ns)));
-        let read = Journal::decode(&journal.encode(&[0])).expect("our own");
+        ids.into_iter()
+            .zip(1..)
+            .for_each(|(id, at_ns)| journal.typed(BranchId(0), line(id, at_ns)));
+        let read = Journal::decode(&journal.encode(&[BranchId(0)])).expect("our own");
         let task = Group { begins_ns: 2, times: vec![2, 3, 4], watched: None, task: None };
-        assert_eq!(read.groups(0).as_slice(), [task]);
+        assert_eq!(read.groups(BranchId(0)).as_slice(), [task]);
     }
 
     #[test]
@@ -445,18 +466,21 @@ mod tests {
         let task = Some((Task::Replace(Node(3)), Some(Node(1))));
         let group = Group { begins_ns: 7, times: vec![8, 9], watched: Some(Node(2)), task };
         let mut journal = Journal::default();
-        journal.groups_mut(0).insert(group.clone());
+        journal.groups_mut(BranchId(0)).insert(group.clone());
         let stored = [1, 1, 0, 1, 1, 7, 2, 8, 9, 1, 2, 1, 21, 3, 1, 1];
-        assert_eq!(journal.encode(&[0]), stored, "links have this form too");
-        assert_eq!(Journal::decode(&stored).expect("our own").groups(0).as_slice(), [group]);
+        assert_eq!(journal.encode(&[BranchId(0)]), stored, "links have this form too");
+        assert_eq!(
+            Journal::decode(&stored).expect("our own").groups(BranchId(0)).as_slice(),
+            [group]
+        );
     }
 
     #[test]
     fn the_stored_form_stays_as_it_is() {
         let mut journal = Journal::default();
-        journal.typed(0, line(1, 10));
+        journal.typed(BranchId(0), line(1, 10));
         journal.answered(1, &Ok(answer("OK", 5)));
         let stored = [1, 1, 1, 1, 0, 5, 112, 117, 116, 32, 49, 10, 1, 1, 2, 79, 75, 0, 0, 5];
-        assert_eq!(journal.encode(&[0]), stored, "raise FORMAT, and read this one too");
+        assert_eq!(journal.encode(&[BranchId(0)]), stored, "raise FORMAT, and read this one too");
     }
 }

@@ -35,8 +35,7 @@ use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{Blob, BroadcastChannel, DedicatedWorkerGlobalScope, MessageEvent};
 
 use self::failure::{IS_DEAD, LIFELINE};
-use super::cadence::TURN_MS;
-use super::session::{Output, Session};
+use super::session::{Output, Session, TURN_MS};
 use web_protocol::{Answer, Command, Event, MemoryReason, Refusal, RequestId, Selection};
 use web_protocol::{
     Entry, Envelope, RunId, Target, Unsaved, pack, pack_with_file, unpack_with_file,
@@ -377,7 +376,7 @@ impl Shell {
 
     fn carry_out(self: &Rc<Self>) {
         // Release a session that this tab no longer stores, so that another tab can open it.
-        if self.session.borrow().as_ref().is_some_and(Session::is_in_memory) {
+        if self.memory_reason().is_some() {
             self.store.take();
         }
         self.flush_outputs();

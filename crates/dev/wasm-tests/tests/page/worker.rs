@@ -2,9 +2,9 @@
 
 use js_sys::{Array, Function, Uint8Array};
 use sim::scenario::Scenario;
-use sim_tools::timeline::Wanted;
 use wasm_bindgen::JsValue;
 use web_protocol::{Answer, Command, Envelope, Event, MemoryReason, Opening, RunId, pack, unpack};
+use web_worker::position::Time;
 use web_worker::run::Run;
 use web_worker::session::{Output, Session};
 
@@ -40,7 +40,7 @@ impl Worker {
         self.send(&Event::Ready { version: String::new() });
         // The page's first commands ask for the user's saved cluster.
         self.inbox.set_length(0);
-        self.session.run_mut().look_for(None, Wanted::Time(at_ns));
+        self.session.run_mut().steer(|player| player.look_for(None, Time(at_ns)));
         self.announce();
     }
 
@@ -75,7 +75,7 @@ impl Worker {
     fn announce(&mut self) {
         self.run.0 += 1;
         self.send(&self.session.engine_event(self.run));
-        self.send(&Event::Opened(Opening::Scenario));
+        self.send(&Event::Opened(Opening::New));
         self.session.introduce(self.real_ns, &mut || false);
         self.send_outputs();
     }
@@ -102,5 +102,5 @@ impl Worker {
 
 fn open(scenario: &str) -> Session {
     let scenario = Scenario::read(scenario).expect("the scenario parses");
-    Session::in_memory(Run::open(&scenario).expect("the scenario opens"), MemoryReason::Visiting)
+    Session::new(Run::open(&scenario).expect("the scenario opens"), MemoryReason::Visiting)
 }

@@ -7,6 +7,7 @@ use ordered::{Map, Set};
 use serde::{Deserialize, Serialize};
 use sim::scenario::ClusterSpec;
 use sim::view::RunRow;
+use sim::view::timeline::BranchId;
 use sim::world::World;
 
 use super::group::line_times;
@@ -34,7 +35,7 @@ pub struct Commentary {
     /// The `cluster` line of the original, if this run is an edit.
     pub(super) original_cluster: Option<String>,
     /// The branch with that original.
-    pub original_branch: Option<u32>,
+    pub original_branch: Option<BranchId>,
 }
 
 impl Commentary {
@@ -58,7 +59,7 @@ impl Commentary {
     }
 
     /// Makes this run an edit of a branch.
-    pub fn set_original(&mut self, branch: u32, cluster: &ClusterSpec) {
+    pub fn set_original(&mut self, branch: BranchId, cluster: &ClusterSpec) {
         (self.original_branch, self.original_cluster) = (Some(branch), Some(cluster.to_string()));
     }
 

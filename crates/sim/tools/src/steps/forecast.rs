@@ -5,7 +5,7 @@ use sim::scenario::{AFTERMATH_NS, LoadCommand, LoadEnd};
 use sim::world::World;
 
 use super::{Steps, timed};
-use crate::timeline::{COPY_GROWTH_BYTES_MAX, Mark, MarkKind, Timeline, violation_mark};
+use crate::timeline::{BranchId, COPY_GROWTH_BYTES_MAX, Mark, MarkKind, Timeline, violation_mark};
 
 /// Later steps get their outcomes when they play.
 const EVENTS_MAX: u64 = 2_000_000;
@@ -15,7 +15,7 @@ const EVENTS_PER_LOOK: u32 = 64;
 pub(super) struct Forecast {
     world: World,
     /// The branch, and the number of actions that its user had given.
-    source: (u32, usize),
+    source: (BranchId, usize),
     first_event: u64,
     file_bytes_max: u64,
     /// The marks after `first_event`, without those of actions.
@@ -57,7 +57,7 @@ impl Forecast {
     }
 }
 
-fn source(timeline: &Timeline) -> (u32, usize) {
+fn source(timeline: &Timeline) -> (BranchId, usize) {
     (timeline.branch().id, timeline.newest().given().len())
 }
 
@@ -120,7 +120,7 @@ impl Steps {
     fn horizon_ns(&self, timeline: &Timeline, end_ns: u64) -> Option<u64> {
         let (world, last_ns) = (timeline.newest(), timed(self.lines.last()?).0);
         // Only the first branch comes back from a reload as the user's running cluster.
-        let is_reloaded = timeline.branch().id == 0 && timeline.branch().resumed() > 0;
+        let is_reloaded = timeline.branch().id == BranchId(0) && timeline.branch().resumed() > 0;
         let is_replay = self.looks_past_end || world.is_scripted() && !is_reloaded;
         let until_ns = if end_ns > last_ns { end_ns } else { last_ns + AFTERMATH_NS };
         let is_ahead = world.next_event_ns().is_some_and(|next_ns| next_ns <= until_ns);

@@ -37,7 +37,7 @@ use self::title::Title;
 pub use self::title::is_routine;
 pub use self::what_if::{Edit, Migration, WhatIf, is_fault, settings as line_settings};
 use crate::tasks;
-use crate::timeline::Timeline;
+use crate::timeline::{BranchId, Timeline};
 
 /// One step of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -60,7 +60,7 @@ pub struct Steps {
     /// The position of the first of them. A run may have forgotten its earlier lines.
     first_line: u64,
     /// What the steps were listed from: the branch, and the numbers of actions, planned lines and changes of the groups.
-    source: Option<(u32, usize, usize, u64)>,
+    source: Option<(BranchId, usize, usize, u64)>,
     forecast: Option<Forecast>,
     /// Whether the forecast goes past the last line, although a user or an edit has entered that line.
     looks_past_end: bool,

@@ -24,7 +24,7 @@ use sim::activity::Outcomes;
 use sim::scenario::Statement;
 use sim::world::World;
 
-pub use sim::view::timeline::{MAIN, Mark, MarkKind, RequestRow};
+pub use sim::view::timeline::{BranchId, MAIN, Mark, MarkKind, RequestRow};
 
 /// A copy of a run that only finds stages, plans or outcomes ends once its files have grown by this much. Its limit in
 /// events would let a load of large values fill the memory.
@@ -34,7 +34,7 @@ pub(crate) const COPY_GROWTH_BYTES_MAX: u64 = 256_000_000;
 #[derive(Clone)]
 pub struct Branch {
     /// An ID that is unique for the lifetime of the timeline.
-    pub id: u32,
+    pub id: BranchId,
     /// The name shown to the user.
     pub name: String,
     /// The event at which the branch diverged from another branch.
@@ -51,7 +51,7 @@ pub struct Branch {
 pub struct Timeline {
     branches: Vec<Branch>,
     on: usize,
-    next_id: u32,
+    next_id: BranchId,
     /// The displayed world, if it is not the latest.
     earlier: Option<World>,
     /// The replay of the run from before the world was resumed.
@@ -82,7 +82,7 @@ impl Timeline {
         let mut timeline = Timeline {
             branches: Vec::new(),
             on: 0,
-            next_id: 0,
+            next_id: BranchId(0),
             earlier: None,
             recalled,
             recalled_outcomes: None,
@@ -97,7 +97,7 @@ impl Timeline {
         Timeline {
             branches: vec![branch.clone()],
             on: 0,
-            next_id: branch.id + 1,
+            next_id: BranchId(branch.id.0 + 1),
             earlier: None,
             recalled: None,
             recalled_outcomes: None,
@@ -138,12 +138,12 @@ impl Timeline {
     }
 
     /// Returns the lowest ID that a new branch may have.
-    pub fn next_id(&self) -> u32 {
+    pub fn next_id(&self) -> BranchId {
         self.next_id
     }
 
     /// Returns the branch with this ID.
-    pub fn find_branch(&self, id: u32) -> Option<&Branch> {
+    pub fn find_branch(&self, id: BranchId) -> Option<&Branch> {
         self.branches.iter().find(|branch| branch.id == id)
     }
 
@@ -211,7 +211,7 @@ impl Timeline {
     /// Continues replaying the run from before the resume, to rebuild its checkpoints and marks. Returns whether more
     /// remains.
     pub fn recall(&mut self) -> bool {
-        let branch = self.branches.iter_mut().find(|branch| branch.id == 0);
+        let branch = self.branches.iter_mut().find(|branch| branch.id == BranchId(0));
         let (Some(world), Some(Branch { history, newest, .. })) = (&mut self.recalled, branch)
         else {
             // The user may have deleted that branch.
@@ -328,27 +328,27 @@ impl Timeline {
         let began = self.earlier.take().map(|earlier| earlier.event());
         let mut history = self.branch().history.clone();
         history.cut(&world);
-        self.add(format!("branch {}", self.next_id), began, world, history);
+        self.add(format!("branch {}", self.next_id.0), began, world, history);
         self.on = self.branches.len() - 1;
     }
 
     /// Adds the current branch of another timeline, and switches to it.
     pub fn adopt(&mut self, mut other: Timeline) {
         let Branch { newest, history, .. } = other.branches.swap_remove(other.on);
-        self.add(format!("branch {}", self.next_id), Some(0), newest, history);
+        self.add(format!("branch {}", self.next_id.0), Some(0), newest, history);
         (self.on, self.earlier) = (self.branches.len() - 1, None);
     }
 
     fn add(&mut self, name: String, began: Option<u64>, newest: World, history: History) {
         let (id, left_at) = (self.next_id, (newest.event(), newest.now_ns()));
-        self.next_id += 1;
+        self.next_id.0 += 1;
         self.branches.push(Branch { id, name, began, left_at, newest, history, foreseen: None });
     }
 
     /// Adds a saved branch under an ID above all others. Its world may be at its start; see [`Timeline::catch_up`].
     pub fn restore(
         &mut self,
-        id: u32,
+        id: BranchId,
         name: String,
         began: Option<u64>,
         mut world: World,
@@ -357,7 +357,7 @@ impl Timeline {
         assert!(id >= self.next_id, "branch IDs increase");
         world.begin_timeline();
         let history = History::new(&world, left_at.0);
-        self.next_id = id + 1;
+        self.next_id = BranchId(id.0 + 1);
         self.branches.push(Branch {
             id,
             name,
@@ -370,7 +370,7 @@ impl Timeline {
     }
 
     /// Notes the curves that a branch will have if the user does not act, unless it has longer ones.
-    pub fn foresee(&mut self, id: u32, curves: Curves) {
+    pub fn foresee(&mut self, id: BranchId, curves: Curves) {
         let branch = self.branches.iter_mut().find(|branch| branch.id == id);
         if let Some(branch) = branch.filter(|branch| branch.known_ns() < curves.end_ns) {
             branch.foreseen = Some((curves, branch.newest.given().len()));
@@ -378,7 +378,7 @@ impl Timeline {
     }
 
     /// Replays one event of a restored branch, without showing it. Returns false once it is where it was left.
-    pub fn catch_up(&mut self, id: u32) -> bool {
+    pub fn catch_up(&mut self, id: BranchId) -> bool {
         let branch = self.branches.iter_mut().find(|branch| branch.id == id);
         let Some(Branch { newest, history, left_at, .. }) = branch else { return false };
         if newest.event() >= left_at.0 || newest.step().is_none() {
@@ -389,7 +389,7 @@ impl Timeline {
     }
 
     /// Switches to the latest world of another branch. Returns false if there is no such branch.
-    pub fn switch(&mut self, id: u32) -> bool {
+    pub fn switch(&mut self, id: BranchId) -> bool {
         let place = self.branches.iter().position(|branch| branch.id == id);
         if let Some(place) = place {
             (self.on, self.earlier) = (place, None);
@@ -404,13 +404,13 @@ impl Timeline {
     }
 
     /// Renames a branch. Returns false if there is no such branch.
-    pub fn rename(&mut self, id: u32, name: String) -> bool {
+    pub fn rename(&mut self, id: BranchId, name: String) -> bool {
         let branch = self.branches.iter_mut().find(|branch| branch.id == id);
         branch.map(|branch| branch.name = name).is_some()
     }
 
     /// Deletes a branch. The current branch cannot be deleted.
-    pub fn delete(&mut self, id: u32) -> bool {
+    pub fn delete(&mut self, id: BranchId) -> bool {
         let (on, branches) = (self.branch().id, self.branches.len());
         self.branches.retain(|branch| branch.id != id || id == on);
         self.on = self.branches.iter().position(|branch| branch.id == on).expect("it stays");

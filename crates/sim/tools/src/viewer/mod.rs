@@ -25,6 +25,7 @@ use sim::invariant::{Invariant, State};
 use sim::judge::Judgement;
 use sim::machine::{Machine, Power};
 use sim::trace::log_lines;
+use sim::view::timeline::BranchId;
 use sim::view::{
     ClusterView, Condition, ExpectationView, InvariantView, LogView, NodeView, Query, SideView,
     View,
@@ -52,7 +53,7 @@ pub struct Viewer {
     key: Option<String>,
     is_challenge: bool,
     /// The branch of the timeline that the caches are about.
-    branch: u32,
+    branch: BranchId,
 }
 
 impl Viewer {
@@ -67,7 +68,7 @@ impl Viewer {
     }
 
     /// Empties the caches if the next world is on another branch, whose files can differ in any byte.
-    pub fn enter_branch(&mut self, branch: u32) {
+    pub fn enter_branch(&mut self, branch: BranchId) {
         if std::mem::replace(&mut self.branch, branch) != branch {
             (self.caches, self.storage) = Default::default();
         }

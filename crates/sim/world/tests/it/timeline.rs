@@ -3,7 +3,7 @@
 
 use sim::machine::Machine;
 use sim::{Scenario, World, console};
-use sim_tools::timeline::{MarkKind, Timeline, Wanted};
+use sim_tools::timeline::{BranchId, MarkKind, Timeline, Wanted};
 
 use crate::support::command;
 
@@ -70,7 +70,7 @@ fn who_acts_at_an_earlier_moment_begins_a_branch() {
     }
     assert_eq!(again.fingerprint(), new.newest().fingerprint());
 
-    assert!(timeline.switch(0));
+    assert!(timeline.switch(BranchId(0)));
     assert_eq!(timeline.shown().fingerprint(), before);
     to(&mut timeline, 3_500);
     assert!(timeline.is_earlier());

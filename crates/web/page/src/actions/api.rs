@@ -73,7 +73,7 @@ pub(crate) fn install(
         let count = if count.is_undefined() { Ok(1) } else { whole(&count) };
         async move {
             let count = u32::try_from(count?).map_err(|_| wanted("a smaller number of events"))?;
-            done(bridge.request(|id| Command::Step { id, count }).await)
+            done(bridge.request(|id| Command::RunEvents { id, count }).await)
         }
     })?;
     call(&api, bridge, "seek", |bridge, event| {

@@ -30,7 +30,7 @@ fn address(page: &Page) -> Option<String> {
     let address = match &page.navigation.origin {
         Origin::Story(name) if page.listed().is_some() => Address::story(name),
         Origin::Link => Some(browser::address()).filter(|it| matches!(it, Address::Link(_)))?,
-        Origin::Story(_) | Origin::File | Origin::User => return None,
+        Origin::Story(_) | Origin::Draft | Origin::File | Origin::User => return None,
     };
     (page.navigation.layout == Layout::Story).then(|| address.to_string())
 }

@@ -143,7 +143,7 @@ pub(crate) fn open_workbench(actions: &Actions) {
 /// link whose address the user has just left.
 fn return_to_workbench(actions: &Actions) {
     let navigation = actions.page().navigation.clone();
-    let is_story = matches!(navigation.origin, Origin::Story(_));
+    let is_story = navigation.origin.story_name().is_some();
     let is_link = navigation.origin == Origin::Link && !navigation.layout.is_list();
     if is_story || is_link || navigation.is_loading || navigation.is_recovery() {
         actions.leave(PageEvent::Left(Layout::Workbench));
@@ -196,16 +196,20 @@ fn open_list(actions: &Actions, layout: Layout) {
 }
 
 fn open_story(actions: &Actions, name: String, step: Option<u32>) {
-    let (page, origin) = (actions.page(), Origin::Story(name.clone()));
-    if let Some(step) =
-        step.filter(|_| page.navigation.origin == origin && page.narration().is_some())
+    let page = actions.page();
+    let origin = Origin::of_story(&name);
+    if let Some(step) = step
+        && page.navigation.origin == origin
+        && page.narration().is_some()
     {
         actions.dispatch(PageEvent::Go(Layout::Story));
         return story::go(actions, step, false);
     }
-    match page.draft.as_ref().filter(|_| name == DRAFT) {
-        Some(draft) => start_draft(actions, draft.text.to_string(), step),
-        None => start_story(actions, name, step),
+    match &page.draft {
+        Some(draft) if origin == Origin::Draft => {
+            start_draft(actions, draft.text.to_string(), step);
+        }
+        Some(_) | None => start_story(actions, name, step),
     }
 }
 
@@ -233,8 +237,8 @@ pub(crate) fn start_draft(actions: &Actions, text: String, step: Option<u32>) {
             refuse_story(&opener, DRAFT, why);
             return opener.dispatch(PageEvent::Open(Card::Editor));
         }
-        let first = opener.request(|id| Command::StepAtLine { id, line: 0 }).await;
-        if let Ok(Answer::Step(Some(_))) = first {
+        let first = opener.request(|id| Command::StopAtLine { id, line: 0 }).await;
+        if let Ok(Answer::Stop(Some(_))) = first {
             show_step(&opener, step);
         } else {
             opener.dispatch(PageEvent::DraftInWorkbench);
@@ -244,7 +248,7 @@ pub(crate) fn start_draft(actions: &Actions, text: String, step: Option<u32>) {
 }
 
 fn leave_for_story(actions: &Actions, name: &str, step: Option<u32>) {
-    actions.leave(PageEvent::Loading(Origin::Story(name.to_owned()), step.unwrap_or(1).max(1)));
+    actions.leave(PageEvent::Loading(Origin::of_story(name), step.unwrap_or(1).max(1)));
 }
 
 fn refuse_story(actions: &Actions, name: &str, why: Phrase) {
@@ -286,7 +290,7 @@ async fn load_story(
 
 fn show_step(actions: &Actions, step: Option<u32>) {
     let is_animated = step.is_none() && !browser::prefers_stillness();
-    actions.send(Command::GoToStep { number: step.unwrap_or(1), is_animated });
+    actions.send(Command::GoToStop { number: step.unwrap_or(1), is_animated });
 }
 
 async fn load(actions: &Actions, text: String) -> Result<(), Phrase> {

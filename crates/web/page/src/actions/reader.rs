@@ -527,7 +527,7 @@ impl Session {
 async fn step_to_leader(worker: &Bridge) {
     for _ in 0..100 {
         // A refusal means that the cluster was closed, and the next request is refused too.
-        let _ = worker.request(|id| Command::Step { id, count: 16 }).await;
+        let _ = worker.request(|id| Command::RunEvents { id, count: 16 }).await;
         match worker.request(|id| Command::State { id }).await {
             Ok(Answer::State(state)) if state.leader.is_none() => {}
             _ => return,

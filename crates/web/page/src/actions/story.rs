@@ -21,7 +21,7 @@ pub(crate) fn go(actions: &Actions, step: u32, is_animated: bool) {
     let number = step.clamp(1, steps);
     actions.dispatch(PageEvent::Step(number));
     let is_animated = is_animated && !browser::prefers_stillness();
-    actions.send(Command::GoToStep { number, is_animated });
+    actions.send(Command::GoToStop { number, is_animated });
 }
 
 pub(super) fn back(actions: &Actions) {

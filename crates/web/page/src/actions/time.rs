@@ -36,7 +36,7 @@ pub(crate) fn use_pause_at_violation(page: &Page, actions: &Actions) {
 
 /// Executes one event.
 pub(crate) fn step(actions: &Actions) {
-    actions.ask(|id| Command::Step { id, count: 1 });
+    actions.ask(|id| Command::RunEvents { id, count: 1 });
 }
 
 /// Returns the next faster or slower preset speed, clamped at both ends.

@@ -345,6 +345,7 @@ impl Inner {
             Event::Home(session) => tab::remember(session),
             Event::Panicked { .. } | Event::OutOfMemory => self.stop(WorkerMessage::Event(event)),
             Event::Engine { .. }
+            | Event::Kind(_)
             | Event::Version(_)
             | Event::Copied(_)
             | Event::Opened(_)

@@ -134,19 +134,18 @@ mod tests {
     use sim::engine::ENGINES;
 
     use super::*;
-    use web_worker::run;
 
     fn servers() -> Vec<Node> {
         vec![Node(1), Node(2), Node(3)]
     }
 
     fn usages() -> Vec<Usage> {
-        run::usages(ENGINES[0])
+        web_worker::usages(ENGINES[0])
     }
 
     #[test]
     fn each_engine_has_its_own_commands() {
-        let verbs = run::usages(ENGINES[1]);
+        let verbs = web_worker::usages(ENGINES[1]);
         let paths = ["/config".to_owned()];
         assert_eq!(offers("as worker cre", &verbs, &servers(), &[]), ["create"]);
         assert_eq!(tab("get -s /co", &verbs, &servers(), &paths), Some("get -s /config ".into()));

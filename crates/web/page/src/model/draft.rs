@@ -7,7 +7,6 @@ use std::rc::Rc;
 
 use super::layout::{Layout, Origin};
 use super::page::Page;
-use super::scenarios::DRAFT;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Draft {
@@ -51,17 +50,13 @@ impl Draft {
     }
 }
 
-impl Origin {
-    pub(crate) fn is_draft(&self) -> bool {
-        matches!(self, Origin::Story(name) if name == DRAFT)
-    }
-}
-
 impl Page {
     pub(super) fn set_draft(&mut self, draft: Option<Draft>) {
         let navigation = &mut self.navigation;
         // Without a draft, `#draft` would open nothing.
-        if draft.is_none() && navigation.origin.is_draft() && navigation.layout == Layout::Workbench
+        if draft.is_none()
+            && navigation.origin == Origin::Draft
+            && navigation.layout == Layout::Workbench
         {
             navigation.origin = Origin::User;
         }
@@ -70,7 +65,7 @@ impl Page {
 
     pub(super) fn show_draft_in_workbench(&mut self) {
         self.go(Layout::Workbench);
-        self.navigation.origin = Origin::Story(DRAFT.to_owned());
+        self.navigation.origin = Origin::Draft;
     }
 
     /// Whether closing the tab would lose the draft.

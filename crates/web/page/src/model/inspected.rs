@@ -317,7 +317,7 @@ impl Inspected {
     }
 
     /// Returns the data to request from the worker, which is only the visible list.
-    pub(crate) fn selection(&self, node: Option<String>, engine: &Engine) -> Selection {
+    pub(crate) fn selection(&self, node: Option<sim_view::Node>, engine: &Engine) -> Selection {
         let hidden = Window { first: 0, rows: 0 };
         let window = |panel| if self.tab == panel { self.window } else { hidden };
         let opened = [

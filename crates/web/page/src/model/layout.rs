@@ -8,12 +8,13 @@ use std::rc::Rc;
 use phrase::Phrase;
 use sim_view::{CrashTestView, Node};
 
-use web_protocol::Opening;
+use web_protocol::{Opening, RunKind};
 
 use super::address::{Address, Place};
 use super::directory::Directory;
 use super::following::View;
 use super::page::Page;
+use super::scenarios::DRAFT;
 use super::story::Story;
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -53,7 +54,7 @@ impl Drawer {
     }
 }
 
-/// Where the open run comes from.
+/// What the address names. What the run is, is its [`RunKind`].
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) enum Origin {
     /// The user opened it, or has taken it to the workbench.
@@ -63,8 +64,25 @@ pub(crate) enum Origin {
     Link,
     /// The scenario file that `quorarium lab` serves.
     File,
-    /// A story of the gallery or the draft, by its name in the address.
+    /// The text in the editor.
+    Draft,
+    /// A story of the gallery, by its name.
     Story(String),
+}
+
+impl Origin {
+    pub(crate) fn of_story(name: &str) -> Origin {
+        if name == DRAFT { Origin::Draft } else { Origin::Story(name.to_owned()) }
+    }
+
+    /// Returns its name in an [`Address::Story`].
+    pub(crate) fn story_name(&self) -> Option<&str> {
+        match self {
+            Origin::Draft => Some(DRAFT),
+            Origin::Story(name) => Some(name),
+            Origin::User | Origin::Link | Origin::File => None,
+        }
+    }
 }
 
 /// Whether the open run is a recovery that the user has opened from a crash test.
@@ -134,16 +152,16 @@ impl Page {
             (_, Origin::Link) => return None,
             (Layout::Workbench, _) if self.has_refused_link() => return None,
             (_, Origin::File) => Address::File,
-            (Layout::Story, Origin::Story(name)) => Address::Story {
-                name: name.clone(),
+            (Layout::Story, Origin::Draft | Origin::Story(_)) => Address::Story {
+                name: origin.story_name()?.to_owned(),
                 step: Some(self.story.step).filter(|step| {
                     *step > 0
-                        && !name.contains('/')
+                        && !origin.story_name().is_some_and(|name| name.contains('/'))
                         && self.challenge().is_none()
                         && self.exercise().is_none()
                 }),
             },
-            (Layout::Workbench, Origin::Story(name)) if origin.is_draft() => Address::story(name),
+            (Layout::Workbench, Origin::Draft) => Address::story(DRAFT),
             _ if bare.is_none_or(|bare| bare == *layout) => Address::Bare,
             (Layout::Welcome, _) => Address::Welcome,
             _ if *bare == Some(Layout::Welcome) => Address::Workbench,
@@ -154,9 +172,9 @@ impl Page {
     /// Shows a layout with the run that is open.
     pub(super) fn go(&mut self, layout: Layout) {
         let navigation = &mut self.navigation;
-        let origin = &navigation.origin;
-        let keeps_address = (matches!(origin, Origin::Link | Origin::File) || origin.is_draft())
-            && navigation.layout == Layout::Story;
+        let keeps_address =
+            matches!(navigation.origin, Origin::Link | Origin::File | Origin::Draft)
+                && navigation.layout == Layout::Story;
         if layout == Layout::Workbench && !keeps_address {
             navigation.origin = Origin::User;
         }
@@ -170,7 +188,7 @@ impl Page {
         self.note_own_screen();
         (self.scene, self.storage, self.opening, self.refusal) = (None, None, None, None);
         self.missing = None;
-        if self.navigation.origin.is_draft() {
+        if self.navigation.origin == Origin::Draft {
             self.navigation.origin = Origin::User;
         }
         self.go(layout);
@@ -178,7 +196,7 @@ impl Page {
 
     /// Shows the layout of a run that the worker is asked to open.
     pub(super) fn load(&mut self, origin: Origin, step: u32) {
-        let is_story = matches!(origin, Origin::Story(_));
+        let is_story = origin.story_name().is_some();
         self.leave(if is_story { Layout::Story } else { Layout::Workbench });
         self.navigation.may_be_story = origin == Origin::File;
         self.navigation.is_loading = origin != Origin::Link;
@@ -221,16 +239,18 @@ impl Page {
         self.story = Story::default();
         (navigation.layout, navigation.origin) = match (opening, navigation.layout) {
             // A script has asked for the cluster.
-            (_, list) if opening.is_own() && list.is_list() => (list, Origin::User),
-            (Opening::Welcome, layout) if navigation.bare.is_some() => (layout, Origin::User),
-            (Opening::Welcome, _) => (Layout::Welcome, Origin::User),
+            (_, list) if opening.is_own(self.kind) && list.is_list() => (list, Origin::User),
+            (Opening::New, layout) if self.kind == RunKind::Welcome => {
+                (if navigation.bare.is_some() { layout } else { Layout::Welcome }, Origin::User)
+            }
             (Opening::Link { .. } | Opening::Changed { is_linked: true }, _) => {
                 (Layout::Workbench, Origin::Link)
             }
             _ => (Layout::Workbench, Origin::User),
         };
         navigation.bare.get_or_insert(navigation.layout);
-        navigation.may_be_story = matches!(opening, Opening::Scenario | Opening::Link { .. });
+        navigation.may_be_story = matches!(opening, Opening::New | Opening::Link { .. })
+            && !matches!(self.kind, RunKind::Own | RunKind::Welcome | RunKind::Live(()));
         if let Opening::Link { caption, .. } = opening {
             self.restore(&caption.screen);
         } else if *opening == Opening::Resumed {

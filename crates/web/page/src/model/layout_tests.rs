@@ -11,7 +11,17 @@ fn visit(hash: &str) -> Page {
 }
 
 fn opened(page: Page, opening: Opening) -> Page {
-    page.after(PageEvent::Worker(Event::Opened(opening)))
+    let kind = if opening.is_own(RunKind::Own) { RunKind::Own } else { RunKind::Scenario };
+    opened_as(page, kind, opening)
+}
+
+fn begun(page: Page, kind: RunKind) -> Page {
+    opened_as(page, kind, Opening::New)
+}
+
+fn opened_as(page: Page, kind: RunKind, opening: Opening) -> Page {
+    page.after(PageEvent::Worker(Event::Kind(kind)))
+        .after(PageEvent::Worker(Event::Opened(opening)))
 }
 
 fn at_step(page: Page, number: u32) -> Page {
@@ -46,28 +56,33 @@ fn link(screen: &str) -> Opening {
 #[test]
 fn the_file_of_lab_keeps_its_address_until_another_run_opens() {
     let loading = visit("#file").after(PageEvent::Loading(Origin::File, 0));
-    let file = opened(loading, Opening::Scenario).after(PageEvent::Loaded);
+    let file = begun(loading, RunKind::Scenario).after(PageEvent::Loaded);
     assert_eq!(place(&file), (Layout::Workbench, Some("#file".into())));
     let story = at_step(file.clone(), 0);
     assert_eq!(place(&story), (Layout::Story, Some("#file".into())));
     assert_eq!(place(&story.after(PageEvent::Go(Layout::Workbench))), place(&file));
-    for other in [Opening::Scenario, Opening::Recovered(Recovery::default())] {
-        assert_eq!(place(&opened(file.clone(), other)), (Layout::Workbench, Some(String::new())));
+    for (kind, other) in
+        [(RunKind::Scenario, Opening::New), (RunKind::Own, Opening::Recovered(Recovery::default()))]
+    {
+        assert_eq!(
+            place(&opened_as(file.clone(), kind, other)),
+            (Layout::Workbench, Some(String::new()))
+        );
     }
 }
 
 #[test]
 fn only_a_first_visit_without_an_address_or_a_script_opens_welcome() {
-    let first = opened(visit(""), Opening::Welcome);
+    let first = begun(visit(""), RunKind::Welcome);
     assert_eq!(place(&first), (Layout::Welcome, Some(String::new())));
     let left = first.clone().after(PageEvent::Go(Layout::Workbench));
     assert_eq!(place(&left), (Layout::Workbench, Some("#workbench".into())));
     for page in [
         opened(visit(""), Opening::Recovered(Recovery::default())),
-        opened(visit("#workbench"), Opening::Fresh),
-        opened(visit("").after(PageEvent::Scripted), Opening::Welcome),
+        begun(visit("#workbench"), RunKind::Own),
+        begun(visit("").after(PageEvent::Scripted), RunKind::Welcome),
         first.after(PageEvent::Scripted),
-        opened(left, Opening::Fresh),
+        begun(left, RunKind::Own),
     ] {
         assert_eq!(page.navigation.layout, Layout::Workbench);
     }
@@ -77,7 +92,7 @@ fn only_a_first_visit_without_an_address_or_a_script_opens_welcome() {
 fn the_address_of_a_story_keeps_its_step_until_the_run_is_there() {
     let origin = Origin::Story("split".into());
     let page = visit("#split/3").after(PageEvent::Loading(origin, 3));
-    let page = opened(page, Opening::Scenario).after(PageEvent::Loaded);
+    let page = begun(page, RunKind::Scenario).after(PageEvent::Loaded);
     let page = at_step(page, 0);
     assert_eq!(
         (place(&page), page.story.has_arrived()),
@@ -96,7 +111,7 @@ fn the_address_of_a_story_keeps_its_step_until_the_run_is_there() {
 #[test]
 fn story_address_after_the_last_step_opens_the_last_step() {
     let page = visit("#split/99").after(PageEvent::Loading(Origin::Story("split".into()), 99));
-    let page = at_step(opened(page, Opening::Scenario).after(PageEvent::Loaded), 0);
+    let page = at_step(begun(page, RunKind::Scenario).after(PageEvent::Loaded), 0);
     let last = page.narration().unwrap().of;
     let page = at_step(page, last);
     assert!(page.story.has_arrived());
@@ -107,7 +122,7 @@ fn story_address_after_the_last_step_opens_the_last_step() {
 fn story_that_is_loading_shows_nothing_of_the_previous_run() {
     let finished = at_step(visit("#split"), 4);
     let page = finished.after(PageEvent::Loading(Origin::Story("next".into()), 4));
-    let page = opened(page, Opening::Scenario).after(PageEvent::Loaded);
+    let page = begun(page, RunKind::Scenario).after(PageEvent::Loaded);
     assert!(page.scene.is_none() && page.narration().is_none());
 }
 
@@ -133,7 +148,7 @@ fn workbench_alone_asks_for_the_saved_cluster() {
 #[test]
 fn link_that_is_refused_stays_in_the_address_with_its_notice() {
     let refused = opened(visit("#s1=x"), Opening::LinkRefused { message: "why".into() });
-    for next in [Opening::Fresh, Opening::Resumed, Opening::Continued, Opening::Waiting] {
+    for next in [Opening::New, Opening::Resumed, Opening::Continued, Opening::Waiting] {
         let page = opened(refused.clone(), next);
         assert_eq!(place(&page), (Layout::Workbench, None));
         assert_eq!(place(&page.after(PageEvent::OpeningRead)).1, Some(String::new()));

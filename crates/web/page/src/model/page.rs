@@ -13,7 +13,7 @@ use std::rc::Rc;
 use ordered::Set;
 use phrase::Phrase;
 use sim_view::{MessageCard, MessageView, Node, NodeView};
-use web_protocol::{MemoryReason, Opening, Selection, StorageStatus, Unsaved, Usage};
+use web_protocol::{MemoryReason, Opening, RunKind, Selection, StorageStatus, Unsaved, Usage};
 
 pub(crate) use self::event::PageEvent;
 pub(crate) use self::theme::Theme;
@@ -60,6 +60,8 @@ pub(crate) enum Worker {
 #[derive(Debug, Clone)]
 pub(crate) struct Page {
     pub(crate) worker: Worker,
+    /// What the current run is.
+    pub(crate) kind: RunKind,
     /// The current run's engine.
     pub(crate) engine: &'static Engine,
     /// The simulated release, if the engine has several.
@@ -142,6 +144,7 @@ impl Default for Page {
     fn default() -> Self {
         Self {
             worker: Worker::Starting,
+            kind: RunKind::default(),
             engine: &ENGINES[0],
             version: None,
             scene: None,
@@ -392,7 +395,7 @@ impl Page {
 
     /// Returns the data that the worker should include in its frames.
     pub(crate) fn selection(&self) -> Selection {
-        let node = self.looked_at().map(|node| node.name.clone());
+        let node = self.looked_at().map(|view| view.node);
         match self.navigation.layout {
             Layout::Welcome => Selection {
                 has_stages: true,

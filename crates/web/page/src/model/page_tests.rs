@@ -68,7 +68,7 @@ fn panels_follow_the_first_leader_until_the_visitor_chooses() {
 fn pictures_carry_only_the_list_that_is_on_the_screen() {
     let page = draw(Page::default(), |_| {}).after(PageEvent::Show(Panel::Recovery));
     let selection = page.selection();
-    assert_eq!(selection.node.as_deref(), Some("n2"));
+    assert_eq!(selection.node, Some(Node(2)));
     assert_eq!((selection.steps.rows, selection.keys.rows), (ROWS, 0));
     assert!(page.inspected.window.is_newest(), "a log opens at its end");
     let part = Window { first: 40, rows: 60 };
@@ -183,6 +183,7 @@ fn another_engine_has_other_panels_and_begins_with_an_empty_stage() {
     let speaks = |page: Page, name: &str| {
         page.after(PageEvent::Worker(Event::Engine {
             run: web_protocol::RunId(1),
+            kind: RunKind::Own,
             name: name.to_owned(),
             is_ensemble: false,
             version: None,

@@ -1,6 +1,7 @@
 //! The timeline's data: the run's branches and event markers.
 
 use sim_view::LogLine;
+use sim_view::timeline::BranchId;
 use sim_view::timeline::Mark;
 
 use web_protocol::BranchView;
@@ -11,9 +12,9 @@ pub(crate) struct Timeline {
     /// In the order in which they began.
     pub(crate) branches: Vec<BranchView>,
     /// The current branch.
-    pub(crate) on: u32,
+    pub(crate) on: BranchId,
     /// The branch with the later actions, if an action in the past has just started the current branch.
-    pub(crate) left: Option<u32>,
+    pub(crate) left: Option<BranchId>,
     /// Whether a store would have no room for the current branch, once another branch starts.
     pub(crate) is_full: bool,
     /// The current branch's markers, oldest first.

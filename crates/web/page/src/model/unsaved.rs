@@ -1,5 +1,6 @@
 //! The user's work that a reload would end, and the notices about where the user's work is.
 
+use sim_view::timeline::BranchId;
 use web_protocol::{Opening, Unsaved};
 
 use super::layout::{Layout, Origin};
@@ -13,7 +14,7 @@ pub(crate) enum Reminder {
     /// Other runs have unsaved changes.
     LeftRuns,
     /// An action in the past has started this branch.
-    Branch(u32),
+    Branch(BranchId),
     /// The store has no room for another branch.
     Full,
 }
@@ -37,11 +38,10 @@ impl Page {
     pub(crate) fn has_unsaved_attempt(&self) -> bool {
         let has_played = self.exercise().is_some_and(|attempt| !attempt.entries.is_empty())
             || self.challenge().is_some_and(|attempt| !attempt.moves.is_empty());
-        let origin = &self.navigation.origin;
         has_played
             && !self.is_embedded
             && self.navigation.layout == Layout::Story
-            && (matches!(origin, Origin::User | Origin::File) || origin.is_draft())
+            && matches!(self.navigation.origin, Origin::User | Origin::File | Origin::Draft)
     }
 
     /// The notice about changes takes the place of a plain notice about the opening, so that no button moves.

@@ -48,7 +48,7 @@ pub(super) fn narration(actions: &Actions, story: &NarrationView, is_playing: bo
         ));
     } else if number < of {
         let next = if is_playing {
-            Command::GoToStep { number: number + 1, is_animated: false }
+            Command::GoToStop { number: number + 1, is_animated: false }
         } else {
             Command::PlayToStop
         };

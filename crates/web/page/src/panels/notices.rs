@@ -25,7 +25,7 @@ pub(crate) fn notices(actions: &Actions, page: &Page) -> Html {
         all.push(notice("plain", words::crash_test::watching(&page.navigation.verdict), back));
     } else if !page.navigation.is_loading && !layout.is_list() {
         all.extend(page.storage.as_ref().map(|status| storage(actions, status)));
-        all.extend(page.announced_opening().map(|began| opening(actions, began, layout)));
+        all.extend(page.announced_opening().map(|began| opening(actions, began, page)));
     }
     if let Some(scene) = page.scene.as_ref().filter(|_| layout == Layout::Workbench) {
         let told = || Some(narration(actions, scene.narration.as_ref()?, scene.playback.playing));
@@ -111,8 +111,8 @@ pub(crate) fn notice(kind: &'static str, said: impl Into<Html>, acts: Html) -> H
     }
 }
 
-fn opening(actions: &Actions, opening: &Opening, layout: Layout) -> Html {
-    let Some(said) = words::opening(opening) else { return html! {} };
+fn opening(actions: &Actions, opening: &Opening, page: &Page) -> Html {
+    let Some(said) = words::opening(opening, page.kind) else { return html! {} };
     let kind = match opening {
         Opening::LinkRefused { .. } => "broken",
         Opening::Recovered(recovery) | Opening::File(recovery)
@@ -123,14 +123,11 @@ fn opening(actions: &Actions, opening: &Opening, layout: Layout) -> Html {
         Opening::Recovered(_) | Opening::File(_) | Opening::Link { differs: true, .. } => {
             "undecided"
         }
-        Opening::Welcome
-        | Opening::Fresh
+        Opening::New
         | Opening::Continued
         | Opening::Changed { .. }
         | Opening::Resumed
         | Opening::Link { .. }
-        | Opening::Scenario
-        | Opening::Live
         | Opening::Directories(_)
         | Opening::Waiting => "plain",
     };
@@ -143,7 +140,7 @@ fn opening(actions: &Actions, opening: &Opening, layout: Layout) -> Html {
         </>
     };
     let Opening::Link { caption, differs } = opening else { return notice(kind, said, acts) };
-    if layout == Layout::Story {
+    if page.navigation.layout == Layout::Story {
         // A story introduces itself.
         let has_words = *differs || !caption.title.is_empty() || !caption.sentence.is_empty();
         return html! {

@@ -14,7 +14,7 @@ use crate::model::address::Address;
 use crate::model::card::Card;
 use crate::model::course::lessons;
 use crate::model::engine::{Consensus, SMALL_QUOTA, WELCOMES};
-use crate::model::layout::Layout;
+use crate::model::layout::{Layout, Origin};
 use crate::model::page::{Page, PageEvent, Theme};
 use crate::model::view_model::ViewModel;
 use crate::words::{self, EngineText};
@@ -79,7 +79,7 @@ impl Props {
             title: scene.and_then(ViewModel::title).map(words::story_title).unwrap_or_default(),
             place: (story::list(page), lesson_number(page)),
             kind: StoryKind {
-                is_draft: page.navigation.origin.is_draft(),
+                is_draft: page.navigation.origin == Origin::Draft,
                 is_challenge: page.challenge().is_some() || page.exercise().is_some(),
                 is_fixed: page.challenge().is_some_and(|it| it.is_fixed),
             },

@@ -2,7 +2,7 @@
 
 use phrase::{Text, text};
 
-use web_protocol::{MemoryReason, Opening, Recovery, StorageStatus};
+use web_protocol::{MemoryReason, Opening, Recovery, RunKind, StorageStatus};
 
 use super::quantity::time;
 use super::{LIVE, sentences};
@@ -51,7 +51,7 @@ const UNOPENED: Text = text!("The engine has restarted, and no cluster is open."
 
 fn memory(why: MemoryReason) -> Text {
     match why {
-        MemoryReason::Visiting | MemoryReason::Welcome => {
+        MemoryReason::Visiting => {
             text!("This run is in memory only. Your saved clusters are not changed.")
         }
         MemoryReason::Chosen | MemoryReason::NoStorage => {
@@ -114,14 +114,13 @@ pub(crate) const FORCE: Text = text!("Restart n1 with --force-new-cluster");
 pub(crate) const KEEP: Text = text!("Save it again");
 
 /// Returns the notice about how the session opened, if one is needed.
-pub(crate) fn opening(opening: &Opening) -> Option<String> {
+pub(crate) fn opening(opening: &Opening, kind: RunKind) -> Option<String> {
     match opening {
-        Opening::Welcome
-        | Opening::Fresh
+        Opening::New if kind == RunKind::Live(()) => Some(LIVE.to_string()),
+        Opening::New
         | Opening::Continued
         | Opening::Changed { .. }
         | Opening::Resumed
-        | Opening::Scenario
         | Opening::Waiting => None,
         Opening::Recovered(recovery) | Opening::File(recovery) => Some(recovered(recovery)),
         Opening::Directories(booted) => Some(booted.said.to_string()),
@@ -129,7 +128,6 @@ pub(crate) fn opening(opening: &Opening) -> Option<String> {
         Opening::Link { differs: true, .. } => Some(said!(
             "Another version of Quorarium made this link. The replay differs from the run that was shared."
         )),
-        Opening::Live => Some(LIVE.to_string()),
         Opening::LinkRefused { message } => Some(said!("The link cannot be opened: {message}")),
     }
 }

@@ -1,79 +1,97 @@
-//! Branch operations, and the timeline data for the UI.
+//! Starts, opens, renames and deletes branches, and keeps the original of a changed scenario as a branch.
+//!
+//! An action or a reload in the middle of a scenario can change its later outcomes, as an edit does. So each keeps the
+//! original too.
 
 use ordered::Set;
-use phrase::{say, text};
-use sim::scenario::Action;
-use sim::world::GivenAction;
-use sim_tools::timeline::{Beside, Mark, Timeline, Wanted};
+use phrase::say;
+use sim::scenario::{Action, Scenario};
+use sim::world::{GivenAction, World};
+use sim_tools::timeline::{BranchId, Curves, Timeline};
+use web_protocol::{Answer, BranchAct, Refusal};
 
-use super::Run;
-use super::mode::Goal;
-use super::steps::Entrance;
-use super::undo::user_actions;
-use web_protocol::{Answer, BranchAct, BranchView, Event, Refusal};
+use super::navigate::user_actions;
+use super::{Remarks, Run};
+use crate::playback::Goal;
+use crate::position::{EventId, Position as _, Time};
+use crate::reply::refusal;
 
 /// Maximum length of a branch name in characters.
 const BRANCH_NAME_MAX: usize = 60;
+/// The most events that run ahead at once. The worker does nothing else meanwhile.
+const AHEAD_EVENTS_MAX: u64 = 50_000;
 
-/// A value that changes whenever the UI needs new timeline data.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct TimelineVersion {
-    on: u32,
-    branches: usize,
-    marks: usize,
-    last_mark: Option<u64>,
-    request_changes: u64,
+/// A scenario whose later lines have yet to run, at the point where it is interrupted.
+pub(crate) struct Original {
+    scenario: Scenario,
+    event: EventId,
+    time: Time,
+    curves: Curves,
+}
+
+impl Original {
+    pub(crate) fn of(world: &World, curves: impl FnOnce() -> Curves) -> Option<Original> {
+        world.planned_actions().next().is_some().then(|| Original {
+            scenario: world.recorded(),
+            event: world.event_id(),
+            time: world.time(),
+            curves: curves(),
+        })
+    }
 }
 
 impl Run {
     /// Applies an operation to a branch.
-    pub fn branch_out(&mut self, branch: u32, act: BranchAct) -> Result<Answer, Refusal> {
+    pub(crate) fn branch_out(
+        &mut self,
+        branch: BranchId,
+        act: BranchAct,
+    ) -> Result<Answer, Refusal> {
         let is_done = match act {
             BranchAct::Open => self.open_branch(branch, None),
             BranchAct::Rename(name) => {
                 let name: String = name.trim().chars().take(BRANCH_NAME_MAX).collect();
-                self.told = None;
                 self.is_edited = true;
-                !name.is_empty() && self.timeline.rename(branch, name)
+                !name.is_empty() && self.timeline_mut().rename(branch, name)
             }
-            BranchAct::Delete => self.timeline.delete(branch),
+            BranchAct::Delete => self.timeline_mut().delete(branch),
         };
-        let message = || say!("the branch does not exist, or is open");
-        if is_done { Ok(Answer::Done) } else { Err(Refusal::NotPossible { message: message() }) }
+        if is_done {
+            Ok(Answer::Done)
+        } else {
+            Err(say!("the branch does not exist, or is open").into())
+        }
     }
 
     /// A branch from the store is replayed first. The current branch stays open meanwhile, so that neither an action nor
     /// the store gets a branch that is half replayed.
-    pub(super) fn open_branch(&mut self, id: u32, step: Option<usize>) -> bool {
-        let Some(branch) = self.timeline.find_branch(id) else { return false };
-        let (event, _) = branch.reached();
-        self.note_departure();
-        let step = step.map(|index| (index, Entrance::First));
-        self.set_out(Goal { opens: Some(id), step, ..Goal::at(Wanted::Event(event)) });
+    fn open_branch(&mut self, id: BranchId, step: Option<usize>) -> bool {
+        let Some(branch) = self.timeline().find_branch(id) else { return false };
+        let end = EventId(branch.reached().0);
+        self.steer(|player| player.start_seek(None, end.into(), Goal::Branch(id, step)));
         self.catch_up_branch(id);
         true
     }
 
     /// Returns the branch that is being replayed to open it.
-    pub fn opening_branch(&self) -> Option<u32> {
-        self.mode.goal()?.opens
+    pub(crate) fn opening_branch(&self) -> Option<BranchId> {
+        if let Goal::Branch(id, _) = self.player.goal()? { Some(*id) } else { None }
     }
 
     /// Replays one event of the branch that is opening, or else switches to it. Returns whether it is done.
-    pub(super) fn catch_up_branch(&mut self, id: u32) -> bool {
-        if self.timeline.catch_up(id) {
+    pub(super) fn catch_up_branch(&mut self, id: BranchId) -> bool {
+        if self.timeline_mut().catch_up(id) {
             return false;
         }
-        let step = self.mode.goal().and_then(|goal| goal.step);
-        self.mode.end_seek();
+        let ended = self.player.end_seek();
         // The user may have deleted the branch meanwhile.
-        if self.timeline.switch(id) {
+        if self.timeline_mut().switch(id) {
             self.leave_branch();
-            self.playhead.move_to(self.shown().now_ns());
-            if let Some((index, _)) = step {
+            self.player.reset_clock();
+            if let Some((_, Goal::Branch(_, Some(step)))) = ended {
                 self.run_to_last_stage();
-                self.go_to_nearest_step(index);
-            } else if self.world().event() == self.timeline.branch().first().event() {
+                self.go_to_nearest_step(step);
+            } else if self.world().event() == self.timeline().branch().first().event() {
                 // A branch that was stored as disks has no running server yet.
                 self.play(None);
             }
@@ -83,36 +101,57 @@ impl Run {
 
     /// Changes the timeline. If that starts a branch, the branch gets the console's lines so far.
     pub(super) fn branch_off<T>(&mut self, change: impl FnOnce(&mut Timeline) -> T) -> T {
-        let (left, left_ns) = (self.branch(), self.shown().now_ns());
+        let left = self.branch();
+        let left_at = self.shown().time();
         let is_original = self.is_original();
-        let result = change(&mut self.timeline);
-        if self.branch() != left {
+        let result = change(self.timeline_mut());
+        let branch = self.branch();
+        if branch != left {
             self.leave_branch();
-            self.journal.branched(left, (self.branch(), self.timeline.newest()), left_ns);
-            self.left_branch = self.has_later_actions(left, left_ns).then_some(left);
+            self.journal.branched(left, (branch, self.player.timeline().newest()), left_at);
+            self.left_branch = self.has_later_actions(left, left_at).then_some(left);
             if is_original {
                 let cluster = self.world().spec().initial();
-                self.journal.commentary_mut(self.branch()).set_original(left, &cluster);
+                self.journal.commentary_mut(branch).set_original(left, &cluster);
             }
         }
         result
     }
 
     /// Whether another branch has actions after a time that the current branch will not repeat.
-    fn has_later_actions(&self, other: u32, after_ns: u64) -> bool {
-        let Some(other) = self.timeline.find_branch(other) else { return false };
+    fn has_later_actions(&self, other: BranchId, after: Time) -> bool {
+        let Some(other) = self.timeline().find_branch(other) else { return false };
         let planned: Set<u64> = self.world().scheduled_actions().map(|(at_ns, _)| at_ns).collect();
-        user_actions(other.newest()).any(|(at_ns, action)| {
-            at_ns > after_ns && !planned.contains(&at_ns) && !matches!(action, Action::Expect(_))
+        user_actions(other.newest()).any(|(time, action)| {
+            time > after && !planned.contains(&time.0) && !matches!(action, Action::Expect(_))
         })
     }
 
+    /// Returns the branch with the later actions, if an action in the past has started the current branch.
+    pub(crate) fn left_branch(&self) -> Option<BranchId> {
+        self.left_branch
+    }
+
+    /// Forgets what belongs to the branch that was open until now, and refuses the requests that waited in it.
+    pub(super) fn leave_branch(&mut self) {
+        self.end_attempt();
+        self.left_branch = None;
+        self.remarks = Remarks::default();
+        self.list.forget_last();
+        let lines = self.console.enter_branch(self.player.timeline().newest());
+        let ids = lines.into_iter().chain(self.player.leave_branch());
+        let refuse = |id| refusal(id, say!("the run went on in another branch"));
+        self.refused.extend(ids.chain(self.list.take_requests()).map(refuse));
+    }
+
+    // ---- changes ----
+
     /// Whether any branch was changed since the run opened. A live cluster keeps its own changes.
-    pub fn has_changes(&self) -> bool {
+    pub(crate) fn has_changes(&self) -> bool {
         // A short replay may still refuse its edit, and then nothing has changed.
         let awaits_edit = self.journal.has_postponed_edit()
-            || self.is_rerunning() && self.replay_percent().is_some();
-        self.live.is_none() && (self.is_edited || awaits_edit || self.changes().next().is_some())
+            || self.is_rerunning() && self.player.replay_percent().is_some();
+        !self.is_live() && (self.is_edited || awaits_edit || self.changes().next().is_some())
     }
 
     /// Returns the line of the last change.
@@ -121,96 +160,86 @@ impl Run {
     }
 
     fn changes(&self) -> impl DoubleEndedIterator<Item = &GivenAction> {
-        let given = self.timeline.branches().iter().flat_map(|branch| branch.newest().given());
+        let given = self.timeline().branches().iter().flat_map(|branch| branch.newest().given());
         given.filter(|action| !action.is_query())
     }
 
-    pub(super) fn leave_branch(&mut self) {
-        (self.left_branch, self.form) = (None, None);
-        self.actions.forget_last();
-        if let Some(script) = &mut self.script {
-            script.skip_to(self.timeline.newest());
-        }
-        let unanswered = self.abandon(text!("the run went on in another branch"));
-        self.unanswered.extend(unanswered);
-        self.at_newest = None;
+    // ---- the original ----
+
+    /// Whether the user reads the steps of a scenario or a link, and has not changed this branch.
+    pub(super) fn is_original(&self) -> bool {
+        let is_read = self.screen.selection.is_by_hand && self.has_list();
+        let is_unchanged = self.world().is_scripted()
+            && self.list.planned().is_empty()
+            && !self.commentary().is_edit();
+        self.console.shows_scenario() && is_read && is_unchanged
     }
 
-    /// Shows a story's run without its injected bugs beside it, or hides that run.
-    pub fn show_beside(&mut self, is_shown: bool) {
-        self.beside =
-            is_shown.then(|| Beside::without_bugs(&self.timeline)).flatten().map(Box::new);
+    pub(super) fn unfinished_original(&self) -> Option<Original> {
+        self.is_original()
+            .then(|| Original::of(self.world(), || self.timeline().branch().curves()))?
     }
 
-    /// Returns the timeline data if it has changed.
-    pub fn timeline_news(&mut self) -> Option<Event> {
-        if !self.has_timeline_news() {
-            return None;
-        }
-        self.told = Some(self.to_tell());
-        let on = self.timeline.branch();
-        let branches = self.timeline.branches().iter().map(|branch| {
-            let (newest, newest_ns) = branch.reached();
-            BranchView {
-                id: branch.id,
-                name: branch.name.clone(),
-                began: branch.began,
-                newest,
-                newest_ns,
-                actions: branch.actions(),
-                is_omitted: self.omitted_branches.contains(&branch.id),
-                request_changes: branch.request_changes(),
-                last_request_ns: branch.newest().last_external_ns(),
+    /// Adds a branch with the original of this run.
+    pub(crate) fn keep_original(&mut self, Original { scenario, event, time, curves }: Original) {
+        let own = self.branch();
+        let timeline = self.player.timeline_mut();
+        let others: Vec<BranchId> = timeline.branches().iter().map(|branch| branch.id).collect();
+        let id = timeline.next_id();
+        let world = World::of_scenario(&scenario);
+        self.journal.branched(own, (id, &world), time);
+        timeline.restore(id, format!("branch {}", id.0), Some(event.0), world, (event.0, time.0));
+        timeline.foresee(id, curves);
+        for branch in others {
+            let commentary = self.journal.commentary_mut(branch);
+            if branch == own || commentary.original_branch == Some(own) {
+                commentary.set_original(id, &scenario.cluster);
             }
-        });
-        Some(Event::Timeline {
-            branches: branches.collect(),
-            on: on.id,
-            left: self.left_branch,
-            is_full: self.lacks_room_for_branch(),
-            marks: self.marks(),
-            planned: self.planned(),
-        })
-    }
-
-    /// A story must not give away what comes next.
-    fn planned(&self) -> Vec<(u64, String)> {
-        const PLANNED_MAX: usize = 200;
-        let actions =
-            self.world().planned_actions().take(if self.is_told() { 0 } else { PLANNED_MAX });
-        actions.map(|(at_ns, action)| (at_ns, action.to_string())).collect()
-    }
-
-    /// Returns whether the timeline data has changed.
-    pub fn has_timeline_news(&self) -> bool {
-        self.told != Some(self.to_tell())
-    }
-
-    fn to_tell(&self) -> TimelineVersion {
-        let on = self.timeline.branch();
-        TimelineVersion {
-            on: on.id,
-            branches: self.timeline.branches().len(),
-            marks: on.marks().len(),
-            last_mark: on.marks().last().map(|mark| mark.event),
-            request_changes: on.request_changes(),
         }
     }
 
-    /// Lists the latest requests of external clients that contain a text.
-    pub fn requests(&self, text: &str, only_hit: bool) -> Answer {
-        const LISTED_MAX: usize = 200;
-        let words = text.trim().to_ascii_lowercase();
-        let all = self.timeline.branch().requests().iter().rev();
-        let mut found =
-            all.filter(|row| (!only_hit || row.is_hit()) && (words.is_empty() || row.says(&words)));
-        let rows: Vec<_> = found.by_ref().take(LISTED_MAX).map(|row| (**row).clone()).collect();
-        let count = rows.len() + found.count();
-        Answer::Requests(rows, count)
+    /// Runs a scenario to its last stage, and keeps the displayed time. The store has the latest world, so a reload
+    /// then comes after the last step.
+    pub(super) fn run_to_last_stage(&mut self) {
+        let shown = self.shown().clone();
+        let limit = self.world().event_id().plus(AHEAD_EVENTS_MAX);
+        self.timeline_mut().look_at_newest();
+        self.run_while(&|world| world.event_id() < limit && world.has_action_due(u64::MAX));
+        self.update_steps();
+        if self.world().event_id() < limit
+            && let Some(last) = self.list.steps().count().checked_sub(1)
+            && let Some(last) = self.list.steps().narrate(self.timeline(), last, None)
+        {
+            self.run_while(&|world| world.event() < last.end.0);
+        }
+        if shown.event() < self.world().event() {
+            self.timeline_mut().look_at(shown);
+        }
     }
 
-    /// Returns the run's timeline markers, oldest first.
-    pub fn marks(&self) -> Vec<Mark> {
-        self.timeline.branch().marks().iter().map(|mark| Mark::clone(mark)).collect()
+    fn run_while(&mut self, goes_on: &dyn Fn(&World) -> bool) {
+        while goes_on(self.world())
+            && self.exceeded_limit().is_none()
+            && self.timeline_mut().step().is_some()
+        {
+            self.console.follow_scenario(self.player.timeline(), &mut self.journal);
+        }
+    }
+
+    /// Returns the branch with the original of this run, or else with the edit that was open last.
+    pub(super) fn counterpart(&self) -> Option<BranchId> {
+        let original = |id| self.journal.commentary(id).original_branch;
+        let last = self.switched_from.and_then(|id| self.timeline().find_branch(id));
+        let mut all = self.timeline().branches().iter().chain(last).map(|branch| branch.id);
+        all.rfind(|id| original(self.branch()) == Some(*id) || original(*id) == Some(self.branch()))
+    }
+
+    pub(super) fn open_counterpart(&mut self) {
+        let Some(other) = self.counterpart() else { return };
+        let is_original = !self.commentary().is_edit();
+        let edits = self.journal.commentary(if is_original { other } else { self.branch() });
+        let step = edits.counterpart(self.list.current(&self.player), is_original);
+        self.switched_from = Some(self.branch());
+        self.open_branch(other, Some(step));
     }
 }

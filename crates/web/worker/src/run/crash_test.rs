@@ -13,7 +13,7 @@ use sim_tools::viewer::Viewer;
 use web_protocol::{Caption, CrashTestAct, CrashTestLink, Refusal};
 
 use super::Run;
-use super::mode::Until;
+use crate::playback::Until;
 
 /// A crash test that the user looks at.
 pub(super) struct OpenTest {
@@ -52,10 +52,10 @@ impl Run {
     pub fn change_crash_test(&mut self, act: CrashTestAct) {
         match act {
             CrashTestAct::Open(options) => {
-                let subject = match (&self.crash_test, self.open_step()) {
+                let subject = match (&self.crash_test, self.list.preview(&self.player)) {
                     (Some(open), _) => Ok(open.test.subject().clone()),
-                    (None, Some(action)) if !self.is_told() => Subject::of_preview(&action.preview),
-                    (None, _) => Subject::of_timeline(&self.timeline, 1),
+                    (None, Some(preview)) if !self.is_narrated() => Subject::of_preview(preview),
+                    (None, _) => Subject::of_timeline(self.timeline(), 1),
                 };
                 self.open_crash_test(subject, &options, None);
             }
@@ -67,16 +67,16 @@ impl Run {
             }
             CrashTestAct::Close => {
                 if let Some(open) = self.crash_test.take() {
-                    self.mode.set(open.resumes);
+                    self.player.set_until(open.resumes);
                 }
             }
         }
     }
 
     /// Opens the crash test of a link, whose run is at its last line.
-    pub fn open_linked_crash_test(&mut self, link: &CrashTestLink) {
+    pub(super) fn open_linked_crash_test(&mut self, link: &CrashTestLink) {
         self.open_crash_test(
-            Subject::of_timeline(&self.timeline, link.lines),
+            Subject::of_timeline(self.timeline(), link.lines),
             &link.options,
             link.cell,
         );
@@ -88,16 +88,16 @@ impl Run {
         options: &CrashOptions,
         chosen: Option<CellId>,
     ) {
-        let resumes = self.crash_test.take().map_or(self.mode.until(), |open| open.resumes);
+        let resumes = self.crash_test.take().map_or(self.player.until(), |open| open.resumes);
         match subject.and_then(|subject| CrashTest::new(subject, options)) {
             Ok(test) => {
                 self.crash_test = Some(Box::new(OpenTest { test, chosen, shown: None, resumes }));
-                self.actions.refusal = None;
-                self.pause();
+                self.remarks.refusal = None;
+                self.player.pause();
             }
             Err(why) => {
-                self.actions.refusal = Some(why);
-                self.mode.set(resumes);
+                self.remarks.refusal = Some(why);
+                self.player.set_until(resumes);
             }
         }
     }
@@ -125,11 +125,12 @@ impl Run {
 
     /// Replaces the servers in a view with the selected cell's servers, just after its power cut.
     pub(super) fn show_crashed(&mut self, view: &mut View) {
+        let query = self.query();
         let Some((run, viewer)) = self.crash_test.as_mut().and_then(|open| open.shown.as_mut())
         else {
             return;
         };
-        let crashed = viewer.view(&run.crashed, &self.query);
+        let crashed = viewer.view(&run.crashed, &query);
         (view.server, view.storage, view.logs) = (crashed.server, crashed.storage, crashed.logs);
         (view.cluster.nodes, view.writes, view.trail) =
             (crashed.cluster.nodes, crashed.writes, crashed.trail);

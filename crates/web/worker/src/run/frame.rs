@@ -1,25 +1,64 @@
 //! Builds frames and summaries for the displayed point in time.
+
 use phrase::{Phrase, say};
-use sim::scenario::Node;
-use sim::view::{Condition, Opened, Query, Role, Scope, Trail, View, Window};
+use sim::scenario::{Node, Scenario};
+use sim::view::{
+    ActionView, Comparison, Condition, Dashed, Opened, Picture, Query, Role, Scope, StepsView,
+    View, Window,
+};
 use sim::world::World;
+use sim_tools::stages::remedies;
+use sim_tools::timeline::Beside;
 use sim_tools::viewer::{Viewer, archive, card, contents, diagram};
+use web_protocol::{
+    Answer, Frame, NodeState, Playback, ROWS_MAX, Refusal, RunKind, Selection, SessionState,
+};
 
 use super::Run;
-use web_protocol::{
-    Answer, Frame, NodeState, Playback, ROWS_MAX, Refusal, Selection, SessionState, Span,
-};
+use crate::position::{Position as _, Time};
+use crate::reply::syntax;
+use crate::steps::hold_back;
+
+/// The most events on the way to a stop of a story that is not open. They run in one turn of the worker.
+const STORY_EVENTS_MAX: u64 = 200_000;
+
+/// What the page wants to see, and what it has got.
+#[derive(Default)]
+pub(super) struct Screen {
+    pub(super) selection: Selection,
+    /// A story's run without its injected bugs, while it is shown beside this one.
+    pub(super) beside: Option<Box<Beside>>,
+    viewer: Viewer,
+    frames: u32,
+}
+
+impl Screen {
+    /// Takes over from the screen of a run that this one replaces.
+    pub(super) fn follow(&mut self, old: Screen) {
+        self.selection = old.selection;
+        self.frames = old.frames;
+    }
+
+    pub(super) fn is_beside_behind(&self, clock: Time) -> bool {
+        self.beside.as_ref().is_some_and(|beside| beside.is_behind(clock.0))
+    }
+}
 
 impl Run {
     /// Sets the data that frames contain.
     pub fn select(&mut self, selection: &Selection) {
-        let window = |window: Window| Window { rows: window.rows.min(ROWS_MAX), ..window };
-        (self.has_stages, self.is_by_hand) = (selection.has_stages, selection.is_by_hand);
-        self.over_time = selection.over_time;
         let is_in_database = matches!(selection.opened, Some(Opened::Database(_)));
-        self.set_scope(if is_in_database { Scope::Database } else { Scope::Overview });
-        self.query = Query {
-            node: selection.node.as_deref().and_then(|name| self.node_named(name)),
+        let scope = if is_in_database { Scope::Database } else { Scope::Overview };
+        self.list.set_scope(&self.player, scope);
+        self.screen.selection.clone_from(selection);
+    }
+
+    pub(super) fn query(&self) -> Query {
+        let selection = &self.screen.selection;
+        let window = |window: Window| Window { rows: window.rows.min(ROWS_MAX), ..window };
+        let servers = 1..=self.crashed().unwrap_or(self.world()).spec().nodes;
+        Query {
+            node: selection.node.filter(|node| servers.contains(&node.0)),
             has_logs: selection.has_logs,
             has_extents: selection.has_extents,
             has_diagram: selection.has_diagram,
@@ -35,23 +74,23 @@ impl Run {
             step: selection.step,
             cut: selection.cut,
             until: selection.until,
-        };
+        }
     }
 
-    fn node_named(&self, name: &str) -> Option<Node> {
-        (1..=self.crashed().unwrap_or(self.world()).spec().nodes)
-            .map(Node)
-            .find(|node| node.to_string() == name)
+    /// Shows a story's run without its injected bugs beside it, or hides that run.
+    pub(crate) fn show_beside(&mut self, is_shown: bool) {
+        let beside = if is_shown { Beside::without_bugs(self.timeline()) } else { None };
+        self.screen.beside = beside.map(Box::new);
     }
 
     /// Builds and encodes a frame.
     pub fn frame(&mut self, stalled: bool) -> Vec<u8> {
-        self.frames = self.frames.wrapping_add(1);
+        self.screen.frames = self.screen.frames.wrapping_add(1);
         self.follow_step();
         let mut view = self.staged_view();
         self.show_crashed(&mut view);
-        view.cluster.now_ns = self.clock_ns().max(view.cluster.now_ns);
-        view.cluster.narration = self.shown().narrate(self.clock_ns(), &self.guesses);
+        view.cluster.now_ns = self.player.clock().0.max(view.cluster.now_ns);
+        view.cluster.narration = self.player.narration();
         if let Some(game) = self.game() {
             game.attempt.show(&mut view);
         }
@@ -64,58 +103,106 @@ impl Run {
             view.cluster.losses.clear();
         }
         // A story must not give away what comes next.
-        if view.diagram.is_some() && self.timeline.is_earlier() && view.cluster.narration.is_none()
-        {
+        if view.diagram.is_some() && self.player.is_earlier() && view.cluster.narration.is_none() {
             let whole = diagram(self.world());
             if whole.since_ns <= view.cluster.now_ns {
                 view.diagram = Some(whole);
-                view.card = view.card.or_else(|| card(self.world(), self.query.message?));
+                view.card =
+                    view.card.or_else(|| card(self.world(), self.screen.selection.message?));
             }
         }
-        if let Some(beside) = &mut self.beside {
-            let own = self.viewer.side(self.timeline.shown());
+        if let Some(beside) = &mut self.screen.beside {
+            let own = self.screen.viewer.side(self.player.shown());
             view.sides = vec![own, beside.view(view.cluster.now_ns)];
         }
         view.over_time = self.over_time_view();
         let frame = Frame {
-            number: self.frames,
+            number: self.screen.frames,
             playback: self.playback(stalled),
             action: self.action_view(),
-            steps: self.steps_view(),
+            steps: self.has_list().then(|| self.steps_view()),
             crash_test: self.crash_test_view(),
             view,
         };
         frame.encode().expect("a picture is plain data")
     }
 
+    /// Builds the view of the displayed time, without what the later stages of the same event do.
+    fn staged_view(&mut self) -> View {
+        let mut query = self.query();
+        let world = self.player.pictured();
+        let is_booting = |node| world.machine(node).server().is_some_and(|it| it.is_booting());
+        let stage = self.list.shown_stage(&self.player).map(|(_, stage)| stage).filter(|stage| {
+            stage
+                .view
+                .node
+                .is_some_and(|node| stage.time() == self.player.clock() || is_booting(node))
+        });
+        if let Some(stage) = stage
+            && let Picture::Startup(startup) = stage.view.picture
+            && stage.view.node == query.node
+        {
+            query.stage = Some(startup);
+        }
+        self.screen.viewer.enter_branch(self.player.branch());
+        let mut view = self.screen.viewer.view(world, &query);
+        if let Some((picture, event)) = stage.map(|stage| (stage.view.picture, stage.event_id()))
+            && matches!(
+                picture,
+                Picture::BeforeWrite
+                    | Picture::Buffered
+                    | Picture::BeforeApply
+                    | Picture::BeforeMeta
+            )
+            && let Some(before) = self.list.view_before(event, &query)
+        {
+            hold_back(&mut view, before, picture);
+        }
+        view
+    }
+
+    fn action_view(&self) -> ActionView {
+        let is_earlier = self.player.is_earlier();
+        let idle = ActionView {
+            refusal: self.remarks.refusal.clone(),
+            offer: self.remarks.offer.clone(),
+            dropped: self.remarks.dropped.clone(),
+            undone: if is_earlier { None } else { self.remarks.undone.clone() },
+            past_read: if is_earlier { self.remarks.past_read.clone() } else { None },
+            remedies: remedies(self.player.pictured()),
+            ..ActionView::default()
+        };
+        self.list.describe(&self.player, idle, !self.is_live())
+    }
+
+    fn steps_view(&self) -> StepsView {
+        let view = self.list.view(&self.player, &self.journal, !self.is_surveying());
+        let with_effect = |it| Comparison { effect: self.effect(Dashed::Original, None), ..it };
+        StepsView {
+            can_change: self.is_editable(),
+            comparison: view.comparison.map(with_effect),
+            counterpart: self.counterpart(),
+            ..view
+        }
+    }
+
     /// Returns the playback state.
     pub fn playback(&self, stalled: bool) -> Playback {
-        let speed = self.pace().map_or(self.playhead.speed(), |pace| pace.speed(self.shown()));
-        let (is_auto, can_undo) =
-            (self.is_auto(), self.undone_ns().is_some() && self.replay_percent().is_none());
-        let span = Span {
-            first_ns: self.timeline.branch().first().now_ns(),
-            newest: self.world().event(),
-            newest_ns: self.world().now_ns(),
-            end_ns: self.end_ns,
-            is_passing: self.is_travelling(),
-            is_earlier: self.timeline.is_earlier(),
-        };
-        let (playing, behind) = (self.mode.is_playing(), self.mode.is_behind());
-        let is_skipping = self.mode.is_skipping();
+        let player = &self.player;
+        let pace = player.pace(self.pacing());
         Playback {
-            playing,
-            speed,
-            is_auto,
-            can_undo,
+            playing: player.is_playing(),
+            speed: pace.map_or(player.selected_speed(), |pace| pace.speed(self.shown())),
+            is_auto: self.is_auto(),
+            can_undo: self.undone_time().is_some() && player.replay_percent().is_none(),
             stalled,
-            behind,
-            is_skipping,
+            behind: player.is_behind(),
+            is_skipping: player.is_skipping(),
             is_idle: self.is_idle(),
-            replay_percent: self.replay_percent(),
-            is_running_ahead: self.is_running_ahead(),
-            limit: self.reached_limit(),
-            span,
+            replay_percent: player.replay_percent(),
+            is_running_ahead: player.is_running_ahead(),
+            limit: if self.is_moving() { None } else { self.growth.reached(player) },
+            span: player.span(),
         }
     }
 
@@ -136,12 +223,11 @@ impl Run {
         node: Node,
         read: impl FnOnce(&World) -> Result<Answer, Phrase>,
     ) -> Result<Answer, Refusal> {
-        let refused = |message: Phrase| Refusal::NotPossible { message };
         let world = self.crashed().unwrap_or(self.shown());
         if !(1..=world.spec().nodes).contains(&node.0) {
-            return Err(refused(say!("server" => "there is no {node}")));
+            return Err(say!("server" => "there is no {node}").into());
         }
-        read(world).map_err(|error| refused(say!("the disk of {node} cannot be read: {error}")))
+        read(world).map_err(|error| say!("the disk of {node} cannot be read: {error}").into())
     }
 
     /// Returns a summary of the session.
@@ -164,25 +250,31 @@ impl Run {
         });
         SessionState {
             event: cluster.event,
-            virtual_ns: cluster.now_ns.max(self.playhead.now_ns()),
-            playing: self.mode.is_playing(),
+            virtual_ns: self.player.clock().0,
+            playing: self.player.is_playing(),
             leader: cluster.leader.map(|node| node.to_string()),
             nodes: nodes.collect(),
         }
     }
 
     /// Returns the trace of the console's last request.
-    pub fn trail(&self) -> Option<&Trail> {
-        self.shown().trails().last()
+    pub(crate) fn trail(&self) -> Option<Box<sim::view::Trail>> {
+        self.shown().trails().last().cloned().map(Box::new)
     }
 
-    /// Makes the next frame and the next news complete, for a UI that has shown another run.
-    pub fn forget_what_was_told(&mut self) {
-        (self.viewer, self.told) = (Viewer::new(), None);
-        if let Some(game) = &self.game {
-            self.viewer.follow(game.attempt.key.as_deref());
+    /// Finds the stop that a line of the scenario belongs to. There is none if the run opens in the workbench.
+    pub(crate) fn stop_at_line(&self, line: u32) -> Option<u32> {
+        let stop = u32::try_from(self.world().step_at_line(line)).ok();
+        if self.is_narrated() || self.is_attempt() { stop } else { None }
+    }
+
+    /// Makes the next frame and the next transcript complete, for a page that has shown another run.
+    pub(crate) fn forget_what_was_sent(&mut self) {
+        self.screen.viewer = Viewer::new();
+        if let RunKind::Challenge(game) = &self.kind {
+            self.screen.viewer.follow(game.attempt.key.as_deref());
         }
-        self.journal.forget_what_was_told();
+        self.journal.forget_what_was_sent();
     }
 
     /// Returns the run as the text of a scenario.
@@ -194,6 +286,23 @@ impl Run {
     pub fn fingerprint(&self) -> String {
         format!("{:016x}", self.shown().fingerprint())
     }
+}
+
+/// Returns the Storage picture at a stop of a story that is not open.
+pub fn story_stop(text: &str, number: u32) -> Result<Answer, Refusal> {
+    let mut run = Run::of_scenario(&Scenario::parse(text).map_err(|error| syntax(&error))?);
+    while run.shown().is_before_stop(number as usize)
+        && run.shown().event() < STORY_EVENTS_MAX
+        && run.run_event()
+    {}
+    let at_ns = run.shown().stop_ns(number as usize);
+    let stop = at_ns.and_then(|at_ns| run.shown().narrate(at_ns, &[]));
+    let stop = stop.ok_or_else(|| say!("the story does not reach step {number}"))?;
+    let node = stop.look.as_ref().map(|look| look.node);
+    let query = Query { node, has_storage: true, stage: stop.staging.stage, ..Query::default() };
+    let mut view = Viewer::new().view(run.shown(), &query);
+    view.cluster.narration = Some(stop);
+    Ok(Answer::View(Box::new(view)))
 }
 
 fn role(role: Role) -> &'static str {

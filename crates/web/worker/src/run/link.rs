@@ -3,13 +3,14 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
-use phrase::{Say as _, say};
+use phrase::{Phrase, Say as _, say};
 use sim::link::Link;
 use sim::scenario::{Line, Scenario, Statement};
 use sim_tools::steps::{Commentary, Group, Groups};
 use web_protocol::{Answer, Caption, Refusal};
 
 use super::Run;
+use crate::position::EventId;
 
 /// Later events cannot be linked, because replaying to them would take minutes.
 pub const MOMENT_MAX: u64 = 20_000_000;
@@ -22,10 +23,51 @@ enum Original {
 }
 
 impl Run {
+    /// Opens a link's run, which then seeks to the link's point in time. Also returns what the sender has added.
+    pub fn of_link(link: &Link) -> Result<(Run, Caption), Phrase> {
+        let mut run = Run::open(&link.scenario)?;
+        let mut caption = Caption::decode(&link.view);
+        if !Caption::is_in(&link.view) && !run.is_narrated() {
+            // `quorarium link` adds no caption. A story shows its title anyway.
+            caption.title = Caption::titled(link.scenario.title().unwrap_or_default()).title;
+        }
+        run.restore_caption(&caption);
+        caption.groups.clear();
+        // The moves of a challenge say where its link opens.
+        if !run.is_attempt() {
+            run.player.look_for(None, EventId(link.moment));
+        }
+        Ok((run, caption))
+    }
+
+    /// Shows what a link's sender saw, once the run has reached the link's point in time.
+    pub fn show_linked(&mut self, caption: &Caption) {
+        if caption.plays {
+            if !self.is_attempt() {
+                self.player.look_for(None, EventId(0));
+                self.play(None);
+            }
+            return;
+        }
+        if !self.is_narrated() {
+            self.update_steps();
+            if let Some(time) = self.list.open_linked(&self.player, caption.stage) {
+                self.player.set_clock(time);
+            }
+            if let Some(test) = &caption.crash_test {
+                self.open_linked_crash_test(test);
+            }
+        }
+        // Several stops can share an event.
+        if let Some(stop) = caption.step() {
+            self.player.go_to_stop(stop, false);
+        }
+    }
+
     /// Takes the groups and the commentary of a link. If they cannot be read, each line is a step.
     pub fn restore_caption(&mut self, caption: &Caption) {
-        let (bytes, branch) =
-            (STANDARD_NO_PAD.decode(&caption.groups).unwrap_or_default(), self.branch());
+        let bytes = STANDARD_NO_PAD.decode(&caption.groups).unwrap_or_default();
+        let branch = self.branch();
         let (groups, rest) = postcard::take_from_bytes::<Vec<Group>>(&bytes).unwrap_or_default();
         *self.journal.groups_mut(branch) = Groups::from(groups);
         let commentary = self.journal.commentary_mut(branch);
@@ -54,13 +96,13 @@ impl Run {
     /// Returns the scenario with the lines that a task has yet to enter, so that a link has the whole step.
     pub(super) fn whole_scenario(&self) -> Scenario {
         let mut scenario = self.scenario();
-        for step in self.actions.planned() {
+        for planned in self.list.planned() {
             let is_earlier = |line: &Line| match line.statement {
-                Statement::At(at_ns, _) | Statement::Say(at_ns, ..) => at_ns <= step.at_ns,
+                Statement::At(at_ns, _) | Statement::Say(at_ns, ..) => at_ns <= planned.at_ns,
                 Statement::Comment(_) | Statement::AtEnd(_) | Statement::End(_) => false,
             };
             let place = scenario.lines.iter().rposition(is_earlier).map_or(0, |last| last + 1);
-            let statement = Statement::At(step.at_ns, step.action.clone());
+            let statement = Statement::At(planned.at_ns, planned.action.clone());
             scenario.lines.insert(place, Line { number: 0, statement });
         }
         scenario
@@ -88,7 +130,7 @@ impl Run {
     fn share_run(&self, screen: &str, original: Original) -> Result<String, Refusal> {
         let mut caption = Caption {
             screen: screen.to_owned(),
-            stage: self.shown_place(),
+            stage: self.list.shown_place(&self.player),
             groups: self.encode_groups(original),
             ..Caption::default()
         };
@@ -101,20 +143,16 @@ impl Run {
     }
 
     fn link_with(&self, view: String, original: Original) -> Result<String, Refusal> {
-        let (event, fingerprint) = (self.shown().event(), self.shown().fingerprint());
+        let event = self.shown().event();
         if event > MOMENT_MAX {
             let message = say!("it has {event} events, and a link replays at most {MOMENT_MAX}");
             return Err(Refusal::NotPossible { message });
         }
-        if !self.world().remembers_all() {
+        if !self.kind.rules().is_shareable || !self.world().remembers_all() {
             return Err(not_replayable());
         }
-        // The moves of a challenge say where its link opens.
-        let (event, fingerprint) = if self.game().is_some() || self.exercise().is_some() {
-            (0, None)
-        } else {
-            (event, Some(fingerprint))
-        };
+        let fingerprint = (!self.is_attempt()).then(|| self.shown().fingerprint());
+        let event = if self.is_attempt() { 0 } else { event };
         let link = match original {
             Original::Omitted => Link::new(self.whole_scenario(), event, fingerprint, view),
             Original::Included => Link::verbatim(self.whole_scenario(), event, fingerprint, view),

@@ -10,7 +10,8 @@ use sim::world::GivenAction;
 use sim_tools::tasks;
 use web_protocol::{Answer, ConsoleAnswer, ConsoleLine, RequestId};
 
-use super::{Reply, Run};
+use super::Run;
+use crate::reply::Reply;
 
 impl Run {
     /// Returns the reply to a console line, if the displayed time is in the past and the line only reads.
@@ -22,11 +23,11 @@ impl Run {
         drive: bool,
     ) -> Option<Reply> {
         let mut copy = self.copy_of_past()?;
-        copy.set_terminal(self.terminal());
+        copy.console.set_terminal(copy.player.timeline(), self.console.terminal(self.timeline()));
         let reply = copy.console(id, at, line, drive);
         let answer = self.finish_read(&mut copy, reply)?;
-        self.set_terminal(copy.terminal());
-        self.workbench.has_ended = copy.workbench.has_ended;
+        self.console.set_terminal(self.player.timeline(), copy.console.terminal(copy.timeline()));
+        self.console.set_exited(copy.console.has_exited());
         Some((id, Ok(Answer::Console(answer))))
     }
 
@@ -34,29 +35,32 @@ impl Run {
     pub(super) fn read_key_in_past(&mut self, task: &Task, server: Option<Node>) -> Option<()> {
         let (Task::Read(_) | Task::ReadRevision(..)) = task else { return None };
         let mut copy = self.copy_of_past()?;
-        let step = copy.act(|world| tasks::plan_at(world, task, server)).ok()?.pop()?;
+        let planned = copy.act(|world| tasks::plan_at(world, task, server)).ok()?.pop()?;
         // The plan may wait for an election.
-        copy.world_mut().run_to_event(step.event);
+        copy.timeline_mut().newest_mut().run_to_event(planned.event);
         let id = self.next_own_id();
-        let reply = copy.console(id, None, &step.line, false);
+        let reply = copy.console(id, None, &planned.line, false);
         let answer = Some(self.finish_read(&mut copy, reply)?);
         let at_ns = self.shown().now_ns();
         self.journal
-            .typed(self.branch(), ConsoleLine { id, at: None, line: step.line, at_ns, answer });
+            .typed(self.branch(), ConsoleLine { id, at: None, line: planned.line, at_ns, answer });
         Some(())
     }
 
     fn copy_of_past(&self) -> Option<Run> {
-        if !self.timeline.is_earlier() || self.live.is_some() {
+        if !self.player.is_earlier() || self.is_live() {
             return None;
         }
         let placed = self.commentary().placed_times();
-        let mut world = self.timeline.start_of_branch(&placed);
+        let mut world = self.timeline().start_of_branch(&placed);
         // An edit schedules the later steps. They must not interrupt the read, as they do not in the original run.
         if !placed.is_empty() {
             world.drop_future();
         }
-        Some(Run { playhead: self.playhead, has_stages: self.has_stages, ..Run::new(world, false) })
+        let mut copy = Run::new(world, false);
+        copy.player.set_clock(self.player.clock());
+        copy.screen.selection.has_stages = self.has_stages();
+        Some(copy)
     }
 
     /// Runs the copy to its response, unless it does more than read.
@@ -65,11 +69,13 @@ impl Run {
             return None;
         }
         // The rest of a shell line runs after the response, and may write a file.
-        let reply = reply.or_else(|| copy.await_answers().pop()).filter(|_| copy.has_only_read());
-        let (_, Ok(Answer::Console(answer))) = reply? else { return None };
-        (self.actions.refusal, self.actions.offer) = (None, None);
-        self.actions.past_read =
-            Some((self.clock_ns()..copy.clock_ns(), copy.last_sentence().unwrap_or_default()));
+        let reply = reply.or_else(|| copy.await_answers().pop());
+        let (true, Some((_, Ok(Answer::Console(answer))))) = (copy.has_only_read(), reply) else {
+            return None;
+        };
+        let span = self.player.clock().0..copy.player.clock().0;
+        self.remarks.forget_task();
+        self.remarks.past_read = Some((span, copy.last_sentence().unwrap_or_default()));
         // No time has passed in this run, and its console hides a response until its time.
         Some(ConsoleAnswer { took_ns: 0, ..answer })
     }
@@ -81,7 +87,7 @@ impl Run {
 
     /// Returns the sentence at the response. Later stages tell of an election that was under way.
     fn last_sentence(&self) -> Option<Phrase> {
-        let mut stages = self.actions.open.as_ref()?.preview.stages.iter();
+        let mut stages = self.list.preview(&self.player)?.stages.iter();
         Some(stages.rfind(|stage| stage.event <= self.world().event())?.view.sentence.clone())
     }
 }

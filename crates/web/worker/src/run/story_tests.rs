@@ -43,10 +43,10 @@ fn shown(run: &mut Run) -> (NarrationView, u64, Speed) {
 fn an_animation_lasts_two_to_five_seconds_and_ends_where_a_jump_does() {
     let (mut played, mut jumped) = (run(), run());
     for number in 1..=3 {
-        played.go_to_step(number, true);
+        played.player.go_to_stop(number, true);
         let took_ms = settle(&mut played);
         assert!((2_000..5_000).contains(&took_ms), "step {number} took {took_ms} ms");
-        jumped.go_to_step(number, false);
+        jumped.player.go_to_stop(number, false);
         assert_eq!(settle(&mut jumped), 12);
         assert_eq!(shown(&mut played), shown(&mut jumped));
         assert_eq!(shown(&mut played).0.number as usize, number);
@@ -56,12 +56,12 @@ fn an_animation_lasts_two_to_five_seconds_and_ends_where_a_jump_does() {
 #[test]
 fn an_animation_begins_with_its_action_and_can_be_skipped() {
     let mut run = run();
-    run.go_to_step(1, false);
+    run.player.go_to_stop(1, false);
     settle(&mut run);
-    run.go_to_step(2, true);
+    run.player.go_to_stop(2, true);
     run.turn(TURN_NS, &mut || false);
     assert!(shown(&mut run).1 > 29_000_000_000);
-    run.go_to_step(2, false);
+    run.player.go_to_stop(2, false);
     settle(&mut run);
     let (narration, _, speed) = shown(&mut run);
     assert_eq!((narration.number, speed), (2, Speed::DEFAULT));
@@ -71,7 +71,7 @@ fn an_animation_begins_with_its_action_and_can_be_skipped() {
 fn a_question_is_open_again_after_going_back() {
     let mut run = run();
     for (number, right) in [(3, None), (2, Some(0)), (1, None), (2, Some(0))] {
-        run.go_to_step(number, false);
+        run.player.go_to_stop(number, false);
         settle(&mut run);
         let narration = shown(&mut run).0;
         assert_eq!((narration.number as usize, narration.right), (number, right));
@@ -81,7 +81,7 @@ fn a_question_is_open_again_after_going_back() {
 #[test]
 fn a_step_that_never_comes_is_given_up() {
     let mut run = run();
-    run.go_to_step(usize::MAX, false);
+    run.player.go_to_stop(usize::MAX, false);
     settle(&mut run);
     assert_eq!(shown(&mut run).0.number, 3);
 }
@@ -89,15 +89,18 @@ fn a_step_that_never_comes_is_given_up() {
 #[test]
 fn the_console_has_the_commands_of_the_scenario_once_and_not_those_of_the_user() {
     let mut run = run();
-    run.go_to_step(3, false);
+    run.player.go_to_stop(3, false);
     settle(&mut run);
-    run.go_to_step(1, false);
+    run.player.go_to_stop(1, false);
     settle(&mut run);
     run.return_to_newest();
     run.console(1, None, "get a", true);
-    assert!(run.perform(2, "restart all").1.is_ok());
+    assert!(run.perform("restart all").is_ok());
     settle(&mut run);
-    let Some(Event::Console(lines)) = run.journal.news(0, None) else { panic!("there are lines") };
+    let Some(Event::Console(lines)) = run.journal.news(sim_tools::timeline::BranchId(0), None)
+    else {
+        panic!("there are lines")
+    };
     let said =
         |line: web_protocol::ConsoleLine| (line.line, line.answer.unwrap().output.into_english());
     let lines: Vec<_> = lines.into_iter().map(said).collect();

@@ -5,10 +5,11 @@
 
 use std::collections::VecDeque;
 
-use phrase::{Say as _, Text};
+use phrase::Text;
 use web_protocol::{Command, Refusal, StepsAct};
 
 use super::Session;
+use crate::reply::refusal;
 
 impl Session {
     pub(super) fn must_defer(&self, command: &Command) -> bool {
@@ -18,13 +19,14 @@ impl Session {
             // A note must reach the branch that a change is about to open.
             let follows_change =
                 matches!(command, Command::EditSteps { .. }) && self.run.is_rerunning();
-            return is_early || follows_change || command.acts() && self.run.is_travelling();
+            return is_early || follows_change || command.acts() && self.run.player().is_seeking();
         }
         // Commands keep their order, except those that end the wait. *Play* makes a failed store try again.
         let overtakes = matches!(
             command,
             Command::CancelReplay | Command::ContinueInMemory | Command::Keep { .. }
-        ) || self.is_halted() && matches!(command, Command::Play { .. });
+        ) || self.persistence.is_halted()
+            && matches!(command, Command::Play { .. });
         !overtakes && !command.is_for_tab()
     }
 
@@ -33,15 +35,15 @@ impl Session {
         // These name an action of the branch on the screen.
         let is_stale = matches!(command, Command::Undo | Command::Perform { seen: Some(_), .. })
             && self.run.opening_branch().is_some();
-        if is_stale || is_by_user && self.run.replay_percent().is_some() {
-            self.reply_all(Vec::from_iter(command.id().map(|id| (id, Err(Refusal::Replaying)))));
+        if is_stale || is_by_user && self.run.player().replay_percent().is_some() {
+            self.reply(command.id().map(|id| (id, Err(Refusal::Replaying))));
         } else {
             self.deferred.push_back(command);
         }
     }
 
     pub(super) fn execute_deferred(&mut self) {
-        while !self.run.is_travelling()
+        while !self.run.player().is_seeking()
             && let Some(command) = self.deferred.pop_front()
         {
             let unhandled = self.execute(command);
@@ -50,8 +52,8 @@ impl Session {
     }
 
     /// Cancels a seek, and refuses the commands that were meant for its target. The user's notes stay.
-    pub(super) fn cancel_replay(&mut self, why: Text) {
-        let mut replies = Vec::from_iter(self.run.cancel_replay(why));
+    pub(super) fn cancel_seek(&mut self, why: Text) {
+        let mut replies = Vec::from_iter(self.run.cancel_seek(why));
         let is_note = |command: &Command| {
             matches!(command, Command::EditSteps { act: StepsAct::Note(..), .. })
         };
@@ -59,7 +61,7 @@ impl Session {
         self.deferred = notes;
         self.execute_deferred();
         let ids = others.iter().filter_map(Command::id);
-        replies.extend(ids.map(|id| (id, Err(Refusal::NotPossible { message: why.say() }))));
-        self.reply_all(replies);
+        replies.extend(ids.map(|id| refusal(id, why)));
+        self.reply(replies);
     }
 }

@@ -5,10 +5,15 @@
 
 use std::rc::Rc;
 
+use super::opening::world_of;
 use super::unsaved::ChangedRuns;
 use super::{Shell, Store};
+use crate::run::Run;
 use crate::session::Session;
-use web_protocol::{Answer, Event, MemoryReason, Opening, Refusal, RunId, StorageStatus};
+use crate::welcome::FIRST_VISIT;
+use web_protocol::{
+    Answer, Event, MemoryReason, Opening, Refusal, RunId, RunKind, Saved, StorageStatus,
+};
 use web_store::lock::Ask;
 use web_store::{Records, Writer, layout, registry};
 
@@ -85,7 +90,7 @@ impl Shell {
 
     pub(super) async fn welcome(self: &Rc<Self>) -> Result<Answer, Refusal> {
         self.park().await;
-        self.begin_in_memory(MemoryReason::Welcome);
+        self.visit_new(Run::of_welcome(world_of(FIRST_VISIT)));
         Ok(Answer::Done)
     }
 
@@ -96,7 +101,8 @@ impl Shell {
     }
 
     pub(super) async fn enter(self: &Rc<Self>) -> Result<Answer, Refusal> {
-        let is_welcome = self.memory_reason() == Some(MemoryReason::Welcome);
+        let is_welcome =
+            self.session.borrow().as_ref().is_some_and(|it| it.run().kind() == RunKind::Welcome);
         if self.session.borrow().is_some() && !is_welcome {
             return Ok(Answer::Done);
         }
@@ -146,7 +152,7 @@ impl Shell {
     /// Stores all changes of the session, and removes it with its store.
     async fn take_session(self: &Rc<Self>) -> Option<(Parked, Option<Store>)> {
         let was_playing =
-            self.session.borrow().as_ref().is_some_and(|it| it.run().playback(false).playing);
+            self.session.borrow().as_ref().is_some_and(|it| it.run().player().is_playing());
         self.come_to_rest().await;
         self.flush_words();
         let store = self.store.take();
@@ -162,11 +168,10 @@ impl Shell {
     /// Closes the session, and keeps it in memory.
     pub(super) async fn park(self: &Rc<Self>) {
         let Some((parked, store)) = self.take_session().await else { return };
-        let (why, is_stored) = (parked.session.memory_reason(), parked.session.is_stored());
-        match (why, store) {
-            (Some(MemoryReason::Welcome), _) => {}
+        match (parked.session.memory_reason(), store) {
+            _ if parked.session.run().kind().rules().saved == Saved::Never => {}
             (Some(MemoryReason::Visiting), _) => self.parking.borrow_mut().visited = Some(parked),
-            (None, Some(store)) if is_stored => {
+            (None, Some(store)) if parked.session.is_stored() => {
                 let stamp = own_stamp(&store).await;
                 self.parking.borrow_mut().stored = stamp.map(|it| (store.number, parked, it));
             }

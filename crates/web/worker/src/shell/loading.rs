@@ -13,7 +13,7 @@ use super::home::{Parked, stamp};
 use super::opening::fresh_session;
 use super::stored::new_entry;
 use super::{IS_DEAD, Shell, Store, pause};
-use crate::revive::{Revived, revive};
+use crate::persistence::{Revived, revive};
 use crate::session::Session;
 use crate::welcome::FIRST_VISIT;
 
@@ -40,7 +40,7 @@ impl Shell {
             return Ok(found);
         }
         let store = self.new_store(new_entry("")).await?;
-        Ok(LoadedSession { store, session: fresh_session(FIRST_VISIT), opening: Opening::Fresh })
+        Ok(LoadedSession { store, session: fresh_session(FIRST_VISIT), opening: Opening::New })
     }
 
     /// Returns the size of the largest session that can be opened now.
@@ -95,17 +95,13 @@ impl Shell {
         }
         let (epoch, revived) = Box::pin(claim(database, &layout::Store::ALL, stored)).await?;
         let Some(mut revived) = revived else {
-            return Ok((epoch, fresh_session(FIRST_VISIT), Opening::Fresh));
+            return Ok((epoch, fresh_session(FIRST_VISIT), Opening::New));
         };
         revived.run.await_reload_stages();
         if self.has_stopped.get() {
             revived.run.drop_postponed_edit();
         }
-        Ok((
-            epoch,
-            Session::kept(revived.run, revived.keeper),
-            Opening::Recovered(revived.recovery),
-        ))
+        Ok((epoch, Session::new(revived.run, revived.keeper), Opening::Recovered(revived.recovery)))
     }
 
     /// Forgets the parked saved cluster if it would crowd the open session, and one with `bytes` of files.

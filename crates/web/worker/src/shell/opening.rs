@@ -1,4 +1,4 @@
-//! Opens and closes sessions: stored sessions, links, scenarios and new clusters.
+//! Opens and closes sessions. Each command that opens a [kind](web_protocol::RunKind) of run is here.
 
 use std::rc::Rc;
 
@@ -11,14 +11,16 @@ use super::home::Parked;
 use super::loading::LoadedSession;
 use super::stored::{failed, new_entry};
 use super::{Shell, Store, TURN_MS, files, nanoseconds, pause};
-use crate::keeper::Keeper;
-use crate::revive::{Revived, revive};
-use crate::run::{Limits, MOMENT_MAX, Run, syntax};
+use crate::persistence::{Keeper, Revived, revive};
+use crate::playback::{Limits, Player};
+use crate::position::Position as _;
+use crate::reply::syntax;
+use crate::run::{MOMENT_MAX, Run};
 use crate::session::Session;
 use crate::welcome::{FIRST_VISIT, welcome};
 use web_protocol::{
     Answer, Booted, Caption, Command, Entry, Event, Limit, MemoryReason, Opening, Refusal,
-    RequestId, RunId, StorageStatus,
+    RequestId, RunId, RunKind, StorageStatus,
 };
 use web_store::lock::Ask;
 use web_store::{Backlog, StoreError, Stored, file, registry};
@@ -27,12 +29,12 @@ impl Shell {
     pub(super) async fn visit_or_enter(self: &Rc<Self>, text: String) -> Result<Answer, Refusal> {
         self.park().await;
         let opened = match open_link(&text) {
-            Ok((run, link)) => match self.changed_run_of(&text) {
+            Ok(linked) => match self.changed_run_of(&text) {
                 Some(parked) => {
                     self.stage(parked.resume(), Opening::Changed { is_linked: true });
                     Ok(())
                 }
-                None => Box::pin(self.visit(run, &link, text)).await,
+                None => Box::pin(self.visit(linked, text)).await,
             },
             Err(error) => Err(error),
         };
@@ -49,39 +51,40 @@ impl Shell {
 
     /// Opens the default cluster in memory.
     pub(super) fn begin_in_memory(self: &Rc<Self>, why: MemoryReason) {
-        let opening = if why == MemoryReason::Welcome { Opening::Welcome } else { Opening::Fresh };
-        self.stage(Session::in_memory(Run::new(world_of(FIRST_VISIT), true), why), opening);
+        self.stage(Session::new(Run::new(world_of(FIRST_VISIT), true), why), Opening::New);
+    }
+
+    /// Opens a run in memory, leaving the stored session untouched.
+    pub(super) fn visit_new(self: &Rc<Self>, run: Run) {
+        self.stage(Session::new(run, MemoryReason::Visiting), Opening::New);
     }
 
     pub(super) async fn load(self: &Rc<Self>, text: String) -> Result<Answer, Refusal> {
         if Link::is_meant(&text) {
-            let (run, link) =
+            let linked =
                 open_link(text.trim()).map_err(|error| Refusal::Link { message: error.say() })?;
             self.park().await;
-            if let Err(error) = Box::pin(self.visit(run, &link, text)).await {
+            if let Err(error) = Box::pin(self.visit(linked, text)).await {
                 self.return_next();
                 return Err(Refusal::Link { message: error.say() });
             }
         } else {
             let scenario = Scenario::read(&text).map_err(|error| syntax(&error))?;
-            let run = Run::open(&scenario).map_err(|message| Refusal::NotPossible { message })?;
+            let run = Run::open(&scenario)?;
             self.park().await;
-            self.stage(Session::in_memory(run, MemoryReason::Visiting), Opening::Scenario);
+            self.visit_new(run);
         }
         Ok(Answer::Done)
     }
 
-    /// Opens a terminal session with copies of the user's files, leaving the stored session untouched.
+    /// Opens a terminal session with copies of the user's files.
     pub(super) async fn rehearse(
         self: &Rc<Self>,
         backup: web_protocol::reader::Backup,
     ) -> Result<Answer, Refusal> {
-        let attempt = terminal::exercise::Attempt::rehearsal(backup.files, backup.minor_version)
-            .map_err(|message| Refusal::NotPossible { message })?;
+        let run = Run::of_rehearsal(backup)?;
         self.park().await;
-        let mut session = Session::in_memory(Run::of_exercise(attempt), MemoryReason::Visiting);
-        session.save_only_on_request();
-        self.stage(session, Opening::Scenario);
+        self.visit_new(run);
         Ok(Answer::Done)
     }
 
@@ -93,70 +96,34 @@ impl Shell {
         boots: Option<Booted>,
     ) -> Result<Answer, Refusal> {
         let file = self.files.borrow_mut().remove(&id).expect("the command comes with its file");
-        let revived = read_file(files::reader(file), self.room_bytes());
-        let mut revived = revived.map_err(|message| Refusal::NotPossible { message })?;
+        let Revived { run, recovery, .. } = read_file(files::reader(file), self.room_bytes())?;
+        let mut run = run.visited();
         self.park().await;
         if boots.is_some() {
-            let run = &mut revived.run;
-            run.pause();
-            run.travel(None, run.world().event() + u64::from(revived.recovery.servers));
+            let started = run.world().event_id().plus(recovery.servers.into());
+            run.steer(Player::pause);
+            run.steer(|player| player.look_for(None, started));
         }
-        let session = Session::in_memory(revived.run, MemoryReason::Visiting);
-        self.stage(session, boots.map_or(Opening::File(revived.recovery), Opening::Directories));
+        let opening = boots.map_or(Opening::File(recovery), Opening::Directories);
+        self.stage(Session::new(run, MemoryReason::Visiting), opening);
         Ok(Answer::Done)
     }
 
     /// Opens a link's run, paused at its point in time, leaving the stored session untouched.
-    async fn visit(
-        self: &Rc<Self>,
-        mut run: Run,
-        link: &Link,
-        text: String,
-    ) -> Result<(), LinkRefusal> {
-        let mut caption = Caption::decode(&link.view);
-        let is_told = run.is_told();
-        if !Caption::is_in(&link.view) && !is_told {
-            // `quorarium link` adds no caption. A story shows its title anyway.
-            caption.title = Caption::titled(link.scenario.title().unwrap_or_default()).title;
-        }
-        run.restore_caption(&caption);
-        caption.groups.clear();
-        if link.scenario.challenge.is_none() {
-            run.travel(None, link.moment);
-        }
-        let mut session = Session::in_memory(run, MemoryReason::Visiting);
+    async fn visit(self: &Rc<Self>, linked: Linked, text: String) -> Result<(), LinkRefusal> {
+        let Linked { run, caption, fingerprint } = linked;
+        let mut session = Session::new(run, MemoryReason::Visiting);
         session.link = Some(text);
         self.put(session);
         self.replay_link().await?;
-        // A replay that has ended early says nothing about the fingerprint.
-        let differs = self.session.borrow().as_ref().is_some_and(|session| {
-            let run = session.run();
-            !run.is_travelling()
-                && run.playback(false).limit.is_none()
-                && link.fingerprint.is_some_and(|shared| shared != run.world().fingerprint())
+        let differs = self.session.borrow_mut().as_mut().is_some_and(|session| {
+            let run = session.run_mut();
+            // A replay that has ended early says nothing about the fingerprint.
+            let is_whole = !run.player().is_seeking() && run.playback(false).limit.is_none();
+            let differs = is_whole && fingerprint.is_some_and(|it| it != run.world().fingerprint());
+            run.show_linked(&caption);
+            differs
         });
-        if let Some(session) = self
-            .session
-            .borrow_mut()
-            .as_mut()
-            .filter(|_| caption.plays && link.scenario.challenge.is_none())
-        {
-            session.run_mut().travel(None, 0);
-            session.run_mut().play(None);
-        }
-        if let Some(session) =
-            self.session.borrow_mut().as_mut().filter(|_| !is_told && !caption.plays)
-        {
-            session.run_mut().open_linked_step(caption.stage);
-            if let Some(test) = &caption.crash_test {
-                session.run_mut().open_linked_crash_test(test);
-            }
-        }
-        // Several steps can share an event.
-        let step = caption.step().filter(|_| !caption.plays);
-        if let Some((session, step)) = self.session.borrow_mut().as_mut().zip(step) {
-            session.run_mut().go_to_step(step, false);
-        }
         self.staged(Opening::Link { differs, caption });
         Ok(())
     }
@@ -164,7 +131,7 @@ impl Shell {
     /// Replays a link until its point in time, or until the user requests another session. A cancelled link is closed,
     /// because a part of its run would look like the whole.
     async fn replay_link(self: &Rc<Self>) -> Result<(), LinkRefusal> {
-        while self.is_travelling() && !self.is_queued(Command::leaves_run) {
+        while self.is_seeking() && !self.is_queued(Command::leaves_run) {
             if self.is_queued(|command| *command == Command::CancelReplay) {
                 self.discard();
                 return Err(LinkRefusal::Cancelled);
@@ -172,9 +139,9 @@ impl Shell {
             self.turn();
             // The page draws a run, and so its progress, only once it has the status.
             if let Some(session) = self.session.borrow_mut().as_mut()
-                && session.run().replay_percent().is_some()
+                && session.run().player().replay_percent().is_some()
             {
-                session.tell_status();
+                session.send_status();
             }
             pause(0).await;
         }
@@ -186,8 +153,8 @@ impl Shell {
         queue.iter().any(|next| is_wanted(&next.command) && !next.is_stale(Some(self.run.get())))
     }
 
-    fn is_travelling(&self) -> bool {
-        self.session.borrow().as_ref().is_some_and(|session| session.run().is_travelling())
+    fn is_seeking(&self) -> bool {
+        self.session.borrow().as_ref().is_some_and(|session| session.run().player().is_seeking())
     }
 
     /// Opens the tab's stored session, or a new one. Without storage, a cluster starts in memory.
@@ -271,10 +238,7 @@ impl Shell {
             why => new_entry(&self.title(why)),
         };
         let store = self.new_store(entry).await?;
-        if let Some(session) = self.session.borrow_mut().as_mut() {
-            let keeper = Keeper::anew(0, session.run().world());
-            session.keep_from_now_on(keeper);
-        }
+        self.session.borrow_mut().iter_mut().for_each(Session::save_as_copy);
         self.settle(store);
         self.enlist();
         Ok(Answer::Done)
@@ -285,8 +249,8 @@ impl Shell {
         let session = self.session.borrow();
         let Some(run) = session.as_ref().map(Session::run) else { return String::new() };
         let title = run.commentary().title.clone();
-        if !title.is_empty() || matches!(why, Some(MemoryReason::Welcome | MemoryReason::NoStorage))
-        {
+        let is_default = run.kind() == RunKind::Welcome || why == Some(MemoryReason::NoStorage);
+        if !title.is_empty() || is_default {
             return title;
         }
         run.world().recorded().title().unwrap_or_default().to_owned()
@@ -300,7 +264,7 @@ impl Shell {
         forgets: bool,
     ) -> Result<Answer, Refusal> {
         let welcome = welcome_of(cluster.as_deref())?;
-        let is_in_memory = self.session.borrow().as_ref().is_some_and(Session::is_in_memory);
+        let is_in_memory = self.memory_reason().is_some();
         let replaced = if forgets && !is_in_memory { self.home.get() } else { None };
         if let Some(home) = replaced
             && let Err(refusal) = self.delete(home).await
@@ -313,7 +277,7 @@ impl Shell {
             Ok(store) => (Some(store), fresh_session(welcome)),
             Err(StorageStatus::Missing { .. }) => {
                 let run = Run::new(world_of(welcome), true);
-                (None, Session::in_memory(run, MemoryReason::NoStorage))
+                (None, Session::new(run, MemoryReason::NoStorage))
             }
             Err(status) => {
                 if replaced.is_some() {
@@ -328,7 +292,7 @@ impl Shell {
         if let Some(store) = store {
             self.settle(store);
         }
-        self.stage(session, Opening::Fresh);
+        self.stage(session, Opening::New);
         Ok(Answer::Done)
     }
 
@@ -341,7 +305,7 @@ impl Shell {
     pub(super) async fn come_to_rest(self: &Rc<Self>) {
         if let Some(session) = self.session.borrow_mut().as_mut() {
             session.leave();
-            session.run_mut().pause();
+            session.run_mut().steer(Player::pause);
         }
         while self.session.borrow().as_ref().is_some_and(|session| !session.is_at_rest()) {
             self.turn();
@@ -397,7 +361,7 @@ fn welcome_of(cluster: Option<&str>) -> Result<&str, Refusal> {
     Ok(line)
 }
 
-fn world_of(welcome: &str) -> World {
+pub(super) fn world_of(welcome: &str) -> World {
     let scenario = Scenario::parse(welcome).expect("the welcome is well-formed");
     World::of_scenario(&scenario)
 }
@@ -414,15 +378,24 @@ fn read_file(file: impl std::io::Read, bytes_max: u64) -> Result<Revived, Phrase
 pub(super) fn fresh_session(welcome: &str) -> Session {
     let world = world_of(welcome);
     let keeper = Keeper::new(Backlog::fresh(0, world.spec().nodes), &world);
-    Session::kept(Run::new(world, true), keeper)
+    Session::new(Run::new(world, true), keeper)
 }
 
-fn open_link(text: &str) -> Result<(Run, Link), LinkRefusal> {
+/// The run of a link, which has yet to replay.
+struct Linked {
+    run: Run,
+    caption: Caption,
+    /// The fingerprint at the link's point in time, as its sender had it.
+    fingerprint: Option<u64>,
+}
+
+fn open_link(text: &str) -> Result<Linked, LinkRefusal> {
     let link = Link::decode(text)?;
     if link.moment > MOMENT_MAX {
         return Err(LinkRefusal::TooLate(link.moment));
     }
-    Ok((Run::open(&link.scenario).map_err(LinkRefusal::Challenge)?, link))
+    let (run, caption) = Run::of_link(&link).map_err(LinkRefusal::Challenge)?;
+    Ok(Linked { run, caption, fingerprint: link.fingerprint })
 }
 
 #[derive(Debug, thiserror::Error, Say)]

@@ -52,10 +52,10 @@ impl Shell {
     /// If this fails, the page warns of unsaved changes, and *Save a copy* reports the reason.
     pub(super) async fn save_copy(self: &Rc<Self>) {
         let previous = self.find_home().await.ok().flatten().map(|entry| entry.id());
-        if self.keep().await.is_ok() {
-            self.say(&Event::Copied(previous));
+        match self.keep().await {
+            Ok(_) => self.say(&Event::Copied(previous)),
+            Err(_) => self.session.borrow_mut().iter_mut().for_each(Session::give_up_copy),
         }
-        self.session.borrow_mut().iter_mut().for_each(Session::save_only_on_request);
     }
 
     /// Opens a changed run. After a double click, it is open already.

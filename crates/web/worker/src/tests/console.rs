@@ -50,7 +50,7 @@ fn the_console_goes_back_with_the_run_and_has_its_branches() {
     let mut tab = Tab::reopened(tab.shelf);
     tab.play(5);
     assert_eq!(tab.console_lines(), branch, "after a reload");
-    tab.ask(|id| Command::Branch { id, branch: 1, act: BranchAct::Open });
+    tab.ask(|id| Command::Branch { id, branch: BranchId(1), act: BranchAct::Open });
     tab.play(60);
     assert_eq!(tab.console_lines(), all, "the other branch, from the store");
 }

@@ -12,14 +12,16 @@ use sim::link::Link;
 use sim::scenario::{Scenario, Statement};
 use sim::view::{Condition, NarrationView, View};
 use sim::world::World;
+use sim_tools::timeline::BranchId;
 
-use super::keeper::Keeper;
-use super::revive::revive;
+use super::persistence::{Keeper, revive};
+use super::playback::Player;
+use super::position::Time;
 use super::run::Run;
 use super::session::{Output, Session};
 use web_protocol::{
-    Answer, BranchAct, Command, ConsoleLine, Event, Frame, MemoryReason, Refusal, RequestId, Speed,
-    StorageStatus,
+    Answer, BranchAct, Command, ConsoleLine, Event, Frame, MemoryReason, Refusal, RequestId,
+    RunKind, Speed, StorageStatus,
 };
 use web_store::file::{self, FileError};
 use web_store::layout::Store;
@@ -44,6 +46,8 @@ struct Tab {
     lines: Vec<ConsoleLine>,
     /// The versions that the page was told of.
     versions: Vec<Option<String>>,
+    /// The kind, as the page has it.
+    kind: RunKind,
     next_id: RequestId,
 }
 
@@ -52,11 +56,12 @@ impl Tab {
         let scenario = Scenario::parse(scenario).expect("well-formed");
         let world = World::of_scenario(&scenario);
         let keeper = Keeper::new(Backlog::fresh(0, world.spec().nodes), &world);
-        Tab::of(Session::kept(Run::new(world, true), keeper), MemoryStore::default())
+        Tab::of(Session::new(Run::new(world, true), keeper), MemoryStore::default())
     }
 
     fn of(session: Session, shelf: MemoryStore) -> Tab {
         let mut tab = Tab {
+            kind: session.run().kind(),
             session,
             shelf,
             pending: VecDeque::new(),
@@ -76,7 +81,7 @@ impl Tab {
     /// Simulates the next visit, from the stored records.
     fn reopened(shelf: MemoryStore) -> Tab {
         let revived = revive(shelf.read()).expect("the session goes on");
-        Tab::of(Session::kept(revived.run, revived.keeper), shelf)
+        Tab::of(Session::new(revived.run, revived.keeper), shelf)
     }
 
     fn command(&mut self, command: Command) {
@@ -148,7 +153,8 @@ impl Tab {
                     assert_eq!(before, None, "one reply a command");
                 }
                 Output::Say(Event::Storage(status)) => self.statuses.push(status),
-                Output::Say(Event::Timeline { .. }) => {}
+                Output::Say(Event::Timeline { .. } | Event::Opened(_)) => {}
+                Output::Say(Event::Kind(kind)) => self.kind = kind,
                 Output::Say(Event::Version(version)) => self.versions.push(version),
                 Output::Say(Event::Console(lines)) => self.lines = lines,
                 Output::Say(other) => panic!("a session does not say {other:?}"),

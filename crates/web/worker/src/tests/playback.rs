@@ -130,7 +130,7 @@ fn a_line_typed_while_time_stands_can_be_followed_event_by_event() {
     assert_eq!(tab.session.run().world().event(), event, "nothing happens by itself");
     let mut steps = 0;
     while !tab.replies.contains_key(&typed) {
-        let id = tab.ask(|id| Command::Step { id, count: 1 });
+        let id = tab.ask(|id| Command::RunEvents { id, count: 1 });
         assert_eq!(tab.answer(id), Ok(Answer::Done));
         steps += 1;
         assert!(steps < 1_000, "it is never answered");
@@ -144,7 +144,7 @@ fn steps_and_seeks_end_where_they_should() {
     tab.play(20);
     tab.command(Command::Pause);
     let event = tab.session.run().world().event();
-    let id = tab.ask(|id| Command::Step { id, count: 3 });
+    let id = tab.ask(|id| Command::RunEvents { id, count: 3 });
     assert_eq!(tab.answer(id), Ok(Answer::Done));
     assert!(tab.session.run().world().event() >= event + 3, "at least so far");
     let id = tab.ask(|id| Command::Seek { id, event: event + 500 });
@@ -227,7 +227,7 @@ fn who_steps_meets_the_question_too_and_learns_the_answer_with_the_next_comment(
     let mut tab = Tab::fresh(QUESTION);
     tab.play(5);
     tab.command(Command::Pause);
-    let id = tab.ask(|id| Command::Step { id, count: 50_000 });
+    let id = tab.ask(|id| Command::RunEvents { id, count: 50_000 });
     assert_eq!(tab.answer(id), Ok(Answer::Done));
     tab.play(1);
     assert_eq!(tab.shown_ns, 1_000_000_000, "the step ends there");
@@ -257,7 +257,11 @@ fn who_acts_in_the_past_keeps_both_runs_over_a_reload() {
     assert!(tab.output("get second").is_empty(), "it has not happened there");
     tab.output("put other 3");
     tab.play(20);
-    tab.ask(|id| Command::Branch { id, branch: 1, act: BranchAct::Rename("other".into()) });
+    tab.ask(|id| Command::Branch {
+        id,
+        branch: BranchId(1),
+        act: BranchAct::Rename("other".into()),
+    });
     tab.play(5);
 
     // A visit that does not touch the branches leaves their stored form unchanged.
@@ -267,13 +271,12 @@ fn who_acts_in_the_past_keeps_both_runs_over_a_reload() {
     tab.play(60);
     assert!(tab.output("get second").is_empty(), "the branch on the stage is the one that is kept");
     assert_eq!(tab.output("get other"), "other\n3");
-    let branches = tab.session.run_mut().timeline_news();
-    let Some(Event::Timeline { branches, on, .. }) = branches else { panic!("news") };
-    assert_eq!((branches[0].name.as_str(), on), ("other", 0));
+    let Event::Timeline { branches, on, .. } = tab.session.timeline_event() else { panic!("news") };
+    assert_eq!((branches[0].name.as_str(), on), ("other", BranchId(0)));
     let main = &branches[1];
     assert_eq!((main.name.as_str(), main.actions), ("main", 2), "what was put");
     assert!(main.newest > fork && main.newest_ns > 0, "as far as it was played");
-    tab.ask(|id| Command::Branch { id, branch: 1, act: BranchAct::Open });
+    tab.ask(|id| Command::Branch { id, branch: BranchId(1), act: BranchAct::Open });
     tab.play(60);
     assert_eq!(tab.session.run().world().fingerprint(), before, "played again from its lines");
     assert_eq!(tab.output("get second"), "second\n2");
@@ -304,7 +307,7 @@ fn whoever_asks_for_the_next_thing_that_happens_does_not_wait_for_it() {
     tab.command(Command::NextMark);
     tab.play(200);
     let elected = tab.session.run().shown().event();
-    let marks = tab.session.run().marks();
+    let marks = tab.session.marks();
     let found: Vec<_> = marks.iter().map(|mark| (mark.event, mark.kind.name())).collect();
     assert_eq!(found, [(elected, "leader")]);
     tab.command(Command::SeekTime { at_ns: 0 });
@@ -319,7 +322,7 @@ fn the_next_marker_is_found_when_the_timeline_has_dropped_old_markers() {
     let mut tab = Tab::fresh(&format!("{SCENARIO}{}2s heal\n", "1s heal\n".repeat(2_100)));
     tab.ask(|id| Command::Find { id, text: "1.5s".to_owned() });
     tab.play(20);
-    assert!(tab.session.run().marks().len() < 2_100);
+    assert!(tab.session.marks().len() < 2_100);
     tab.command(Command::NextMark);
     tab.play(20);
     assert_eq!(tab.session.run().shown().now_ns(), 2_000_000_000);
@@ -352,14 +355,17 @@ fn a_zookeeper_session_survives_a_killed_tab_and_travels_as_a_link() {
 #[test]
 fn the_only_branch_keeps_its_name_over_two_reloads() {
     let mut tab = Tab::fresh(SCENARIO);
-    tab.ask(|id| Command::Branch { id, branch: 0, act: BranchAct::Rename("mine".into()) });
+    tab.ask(|id| Command::Branch {
+        id,
+        branch: BranchId(0),
+        act: BranchAct::Rename("mine".into()),
+    });
     tab.play(20);
     for _ in 0..2 {
         tab = Tab::reopened(tab.shelf);
         tab.play(20);
     }
-    let kept = tab.session.run_mut().encode_branches();
-    assert!(kept.windows(4).any(|bytes| bytes == b"mine"), "{kept:?}");
+    assert_eq!(tab.session.run().timeline().branch().name, "mine");
 }
 
 #[test]

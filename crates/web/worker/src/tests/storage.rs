@@ -169,7 +169,7 @@ fn a_session_of_an_earlier_format_keeps_its_data() {
     stored.head.world[0] -= 1;
     let revived = revive(stored).expect("it is taken over");
     assert!(revived.recovery.is_taken_over);
-    let mut tab = Tab::of(Session::kept(revived.run, revived.keeper), tab.shelf);
+    let mut tab = Tab::of(Session::new(revived.run, revived.keeper), tab.shelf);
     tab.play(150);
     assert_eq!(tab.output("get key/7"), "key/7\n7");
     let id = tab.ask(|id| Command::Link { id });
@@ -204,14 +204,13 @@ fn a_saved_session_goes_on_elsewhere_with_its_link() {
     let records = file::unpack(&file[..], u64::MAX).expect("our own file");
     let stored = Stored::from_records(records).expect("undamaged").expect("a session");
     let revived = revive(stored).expect("it goes on");
-    let visit = Session::in_memory(revived.run, MemoryReason::Visiting);
+    let visit = Session::new(revived.run, MemoryReason::Visiting);
     let mut tab = Tab::of(visit, MemoryStore::default());
     tab.play(150);
     assert_eq!(tab.output("get greeting"), "greeting\nhello");
 
     // Once stored, the session is complete on the next visit.
-    let keeper = Keeper::anew(0, tab.session.run().world());
-    tab.session.keep_from_now_on(keeper);
+    tab.session.save_as_copy();
     tab.output("put greeting again");
     let mut tab = Tab::reopened(tab.shelf);
     tab.play(150);

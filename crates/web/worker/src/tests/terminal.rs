@@ -146,7 +146,7 @@ fn typed_line_gets_its_answer_after_the_user_has_been_elsewhere() {
         let mut tab = started();
         let id =
             tab.ask(|id| Command::Console { id, at: None, line: line.to_owned(), drive: false });
-        tab.session.run_mut().pause();
+        tab.session.run_mut().steer(Player::pause);
         tab.session.leave();
         tab.session.resume(true);
         assert!(matches!(tab.answer(id), Ok(Answer::Console(answer)) if answer.ok), "{line}");

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use sim_view::{Picture, Tone};
 use web_protocol::{
-    Answer, Event, Opening, Refusal, RequestId, StorageStatus, StoredSession, Usage,
+    Answer, Event, Opening, Refusal, RequestId, RunKind, StorageStatus, StoredSession, Usage,
 };
 
 use super::{Page, Worker};
@@ -22,12 +22,14 @@ impl Page {
     pub(super) fn hear(&mut self, event: Event) {
         match event {
             Event::Ready { .. } => self.worker = Worker::Running,
-            Event::Engine { name, is_ensemble, version, verbs, programs, .. } => {
+            Event::Engine { kind, name, is_ensemble, version, verbs, programs, .. } => {
+                self.kind = kind;
                 self.programs = Rc::new(programs);
                 self.note_own_screen();
                 self.version = version.map(Rc::from);
                 self.run_engine(Engine::of(&name, is_ensemble), verbs);
             }
+            Event::Kind(kind) => self.kind = kind,
             Event::Version(version) => self.version = version.map(Rc::from),
             Event::Copied(previous) => {
                 self.copies =
@@ -114,7 +116,9 @@ impl Page {
             self.navigation.origin = Origin::User;
         } else {
             (self.chosen, self.copies.is_open) = (Chosen::default(), false);
-            self.copies.own_cluster.take_if(|_| opening == Opening::Fresh);
+            if opening == Opening::New && self.kind == RunKind::Own {
+                self.copies.own_cluster = None;
+            }
             self.scene.iter_mut().for_each(|scene| scene.is_outdated = true);
             self.over_time = Choices::default();
             self.marked.clear();
@@ -137,7 +141,7 @@ impl Page {
             self.scene = None;
         }
         // When a link is rejected, another session opens instead. Keep the notice about the link.
-        if !self.has_refused_link() || !opening.is_own() {
+        if !self.has_refused_link() || !opening.is_own(self.kind) {
             self.opening = Some(opening);
         }
     }

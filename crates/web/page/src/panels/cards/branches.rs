@@ -1,6 +1,7 @@
 //! The branches dialog: open, rename, compare and delete branches.
 
 use sim_view::Dashed;
+use sim_view::timeline::BranchId;
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
@@ -19,7 +20,7 @@ pub(super) fn branches(timeline: &Timeline) -> Html {
         <>
             <p>{ words::BRANCHES_TEXT.html() }</p>
             <ul class="branches">
-                { for timeline.branches.iter().map(|one| html! { <Branch key={one.id} branch={one.clone()} is_on={one.id == timeline.on} /> }) }
+                { for timeline.branches.iter().map(|one| html! { <Branch key={one.id.0} branch={one.clone()} is_on={one.id == timeline.on} /> }) }
             </ul>
         </>
     }
@@ -83,7 +84,7 @@ fn Branch(props: &BranchProps) -> Html {
 }
 
 /// Draws a branch dashed in the view *Over time*.
-fn compare(actions: &Actions, id: u32) {
+fn compare(actions: &Actions, id: BranchId) {
     actions.dispatch(PageEvent::Close);
     actions.dispatch(PageEvent::View(View::OverTime));
     actions.dispatch(PageEvent::OverTime(Choice::Dashed(Dashed::Branch(id))));
@@ -92,7 +93,7 @@ fn compare(actions: &Actions, id: u32) {
 
 #[derive(Properties, PartialEq)]
 struct NameProps {
-    id: u32,
+    id: BranchId,
     name: String,
 }
 

@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use sim_view::timeline::BranchId;
 use sim_view::{Dashed, Node};
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
@@ -99,11 +100,13 @@ fn dashed(actions: &Actions, props: &Props) -> Html {
     let others = props.timeline.branches.iter().filter(|branch| branch.id != props.timeline.on);
     let choices = others.map(|branch| {
         let name = words::of_dashed(false, &branch_name(&branch.name));
-        option(&branch.id.to_string(), &name, shown == Some(branch.id))
+        option(&branch.id.0.to_string(), &name, shown == Some(branch.id))
     });
     let onchange = actions.dispatching(|event: Event| {
         let value = event.target_unchecked_into::<HtmlSelectElement>().value();
-        PageEvent::OverTime(Choice::Dashed(value.parse().map_or(Dashed::Nothing, Dashed::Branch)))
+        PageEvent::OverTime(Choice::Dashed(
+            value.parse().map(BranchId).map_or(Dashed::Nothing, Dashed::Branch),
+        ))
     });
     let nothing = option("", words::NOT_DASHED.spoken(), shown.is_none());
     html! {

@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use sim_view::timeline::BranchId;
 use sim_view::{Node, StepChange, Task};
 use web_protocol::{Command, StepsAct};
 use web_sys::HtmlSelectElement;
@@ -32,7 +33,7 @@ pub(super) struct Props {
     pub(super) is_story: bool,
     pub(super) has_settings: bool,
     /// The open branch.
-    pub(super) branch: u32,
+    pub(super) branch: BranchId,
 }
 
 #[component]
@@ -170,7 +171,7 @@ fn knob(actions: &Actions, props: &Props, &(key, choices): &Setting) -> Html {
     }
 }
 
-fn change(actions: &Actions, branch: u32, setting: String) {
+fn change(actions: &Actions, branch: BranchId, setting: String) {
     browser::ask_to_keep();
     if actions.page().navigation.layout == Layout::Story {
         navigation::open_workbench(actions);

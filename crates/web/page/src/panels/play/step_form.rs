@@ -6,6 +6,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use phrase::{Phrase, Say as _};
+use sim_view::timeline::BranchId;
 use sim_view::{RunRow, StepChange, StepForm, StepsForm};
 use wasm_bindgen::JsCast as _;
 use web_protocol::{Command, StepsAct};
@@ -20,7 +21,7 @@ use crate::panels::text::{ToHtml as _, option, single};
 use crate::words::{self, steps};
 
 /// Returns a click handler that edits the steps of a branch.
-pub(super) fn editing(actions: &Actions, branch: u32, act: StepsAct) -> Callback<MouseEvent> {
+pub(super) fn editing(actions: &Actions, branch: BranchId, act: StepsAct) -> Callback<MouseEvent> {
     single(actions.clicking(move |actions| {
         browser::ask_to_keep();
         if matches!(act, StepsAct::Change(_) | StepsAct::Switch) {
@@ -67,7 +68,7 @@ impl Drafts {
 pub(super) struct Props {
     pub(super) drafts: Drafts,
     pub(super) form: StepsForm,
-    pub(super) branch: u32,
+    pub(super) branch: BranchId,
     pub(super) note: Option<String>,
 }
 
@@ -130,7 +131,7 @@ pub(super) fn Form(Props { drafts, form, branch, note }: &Props) -> Html {
 /// Returns a callback that sends edits one by one, up to the first that is refused.
 fn sender(
     actions: &Actions,
-    branch: u32,
+    branch: BranchId,
     error: UseStateSetter<Option<Phrase>>,
     on_close: Callback<()>,
 ) -> Callback<Vec<StepsAct>> {

@@ -1,6 +1,7 @@
 //! One row of the list of steps. The open step also has its note, and its buttons or a form.
 
 use phrase::Phrase;
+use sim_view::timeline::BranchId;
 use sim_view::{RunRow, StepChange, StepsForm, Tone};
 use web_protocol::{Command, Move, StepsAct};
 use yew::prelude::*;
@@ -13,7 +14,7 @@ use crate::words::steps;
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
     pub(super) row: RunRow,
-    pub(super) branch: u32,
+    pub(super) branch: BranchId,
     pub(super) is_later: bool,
     /// Whether it is the current step or one of its consequences.
     pub(super) is_current: bool,
@@ -89,7 +90,7 @@ pub(super) fn Row(Props { row, branch, is_later, is_current, open }: &Props) -> 
 #[derive(Properties, PartialEq)]
 struct DetailsProps {
     step: usize,
-    branch: u32,
+    branch: BranchId,
     note: Option<String>,
     open: Open,
 }

@@ -203,9 +203,9 @@ fn run(
                 caret::remember(&before);
                 let line = if to_here { before.split('\n').count() } else { 0 };
                 let line = u32::try_from(line).unwrap_or(u32::MAX);
-                let step = actions.request(|id| Command::StepAtLine { id, line }).await;
+                let step = actions.request(|id| Command::StopAtLine { id, line }).await;
                 actions.dispatch(PageEvent::Done(|card| matches!(card, Card::Editor)));
-                if let Ok(Answer::Step(Some(step))) = step {
+                if let Ok(Answer::Stop(Some(step))) = step {
                     return navigation::start_draft(&actions, text, to_here.then_some(step));
                 }
                 actions.dispatch(PageEvent::DraftInWorkbench);

@@ -77,7 +77,7 @@ async fn picture(
     let all = scenarios::all(actions).await?;
     let (story, _) = named(&all, name).ok_or_else(|| words::no_story(name))?;
     let text = story.text.clone();
-    let answer = actions.request(|id| Command::StoryStep { id, text, number }).await;
+    let answer = actions.request(|id| Command::StoryStop { id, text, number }).await;
     let Answer::View(view) = answer.map_err(|refusal| refusal.say())? else { return Ok(None) };
     let View { cluster, server, storage, annotations, writes, .. } = *view;
     let engine = EngineText::of(Engine::of(story.engine(), cluster.nodes.len() > 1));

@@ -5,7 +5,7 @@ use super::*;
 fn visiting(lines: &str) -> Tab {
     let scenario = Scenario::parse(&format!("{SCENARIO}{lines}")).unwrap();
     Tab::of(
-        Session::in_memory(Run::of_scenario(&scenario), MemoryReason::Visiting),
+        Session::new(Run::of_scenario(&scenario), MemoryReason::Visiting),
         MemoryStore::default(),
     )
 }
@@ -38,7 +38,7 @@ fn undo_takes_back_all_lines_of_a_task_and_keeps_them_as_a_branch() {
     tab.assert_replays();
     let mut tab = tab.reloaded();
     assert_eq!(tab.recorded(), [&all[0], "reload"]);
-    tab.ask(|id| Command::Branch { id, branch: 1, act: BranchAct::Open });
+    tab.ask(|id| Command::Branch { id, branch: BranchId(1), act: BranchAct::Open });
     tab.play(3);
     assert_eq!(tab.recorded(), all);
 }

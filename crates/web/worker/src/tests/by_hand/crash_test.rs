@@ -1,7 +1,7 @@
 //! Tests the crash test of the last action.
 
 use sim::view::{CrashMode, CrashOptions, CrashTestView, TileState};
-use web_protocol::{Caption, CrashTestAct};
+use web_protocol::CrashTestAct;
 
 use super::*;
 
@@ -70,10 +70,9 @@ fn crash_test_links_open_the_same_grid_and_the_same_recovery() {
     let sent = tab.frame().crash_test.expect("it is open");
 
     let link = tab.shared();
-    let mut run = Run::of_scenario(&link.scenario);
-    run.travel(None, link.moment);
+    let (mut run, caption) = Run::of_link(&link).expect("it opens");
     run.turn(0, &mut || false);
-    run.open_linked_crash_test(&Caption::decode(&link.view).crash_test.expect("it has the test"));
+    run.show_linked(&caption);
     run.turn(0, &mut || false);
     assert_eq!(
         Frame::<View>::decode(&run.frame(false)).expect("of this build").crash_test,

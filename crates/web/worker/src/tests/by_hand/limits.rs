@@ -6,7 +6,7 @@ use sim::view::StepChange;
 use web_protocol::{Limit, StepsAct};
 
 use super::*;
-use crate::run::Limits;
+use crate::playback::Limits;
 
 const MB: u64 = 1_000_000;
 const LOAD: &str = "load put key=/k{0..999} value=50KB rate=200/s";

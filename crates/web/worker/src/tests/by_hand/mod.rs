@@ -3,6 +3,7 @@
 mod branches;
 mod crash_test;
 mod interrupt;
+mod kinds;
 mod limits;
 mod offers;
 mod outcomes;
@@ -49,7 +50,7 @@ impl Tab {
             ..Selection::default()
         };
         let hidden = sim::view::Window { first: 0, rows: 0 };
-        let node = Some(node.to_string());
+        let node = Some(node);
         self.command(Command::Select(Selection { node, keys: hidden, steps: hidden, ..selection }));
     }
 

@@ -5,14 +5,14 @@ use sim::view::{CauseKind, Dashed, Metric, OverTimeView, SteadyLoad, StepChange}
 use web_protocol::StepsAct;
 
 use super::*;
-use crate::run::Limits;
+use crate::playback::Limits;
 
 const LOAD: SteadyLoad = SteadyLoad { rate: 20, keys: 5, value_bytes: 256, seconds: 40 };
 
 impl Tab {
     fn look_over_time(&mut self, dashed: Dashed, has_stages: bool) {
         self.command(Command::Select(Selection {
-            node: Some("n1".to_owned()),
+            node: Some(Node(1)),
             over_time: Some(dashed),
             has_stages,
             is_by_hand: has_stages,
@@ -24,7 +24,7 @@ impl Tab {
     fn curves(&mut self) -> OverTimeView {
         for _ in 0..2_000 {
             self.play(1);
-            if !self.session.run().is_travelling()
+            if !self.session.run().player().is_seeking()
                 && let Some(view) = self.frame().view.over_time.filter(|view| !view.is_growing)
             {
                 return view;
@@ -181,8 +181,8 @@ fn a_cluster_that_was_saved_without_curves_gets_them_from_its_replay() {
     let mut resumed =
         World::resume(world.head(), world.disks().cloned().collect()).expect("its own");
     let lines: Vec<String> = world.recorded_lines().iter().map(ToString::to_string).collect();
-    crate::revive::remember(&mut resumed, &lines.join("\n"));
-    crate::revive::reload(&mut resumed);
+    crate::persistence::revive::remember(&mut resumed, &lines.join("\n"));
+    crate::persistence::revive::reload(&mut resumed);
     let mut tab = Tab::visiting(Run::new(resumed, true));
     tab.look_over_time(Dashed::Original, true);
     tab.command(Command::Play { speed: Some(Speed { num: 10, den: 1 }) });
@@ -202,7 +202,7 @@ fn any_branch_can_be_dashed() {
     tab.curves();
     tab.output("load stop");
     assert_eq!(tab.curves().dashed, None);
-    tab.look_over_time(Dashed::Branch(0), true);
+    tab.look_over_time(Dashed::Branch(BranchId(0)), true);
     let view = tab.curves();
     assert!(view.curves.end_ns < 22 * SECOND_NS);
     assert_eq!(view.dashed.map(|it| (it.is_original, it.curves)), Some((false, first.curves)));
@@ -221,7 +221,7 @@ fn a_link_has_the_senders_numbers() {
 fn a_lesson_has_its_whole_curve_at_its_first_step_and_takes_a_setting() {
     let text = include_str!("../../../../../../www/scenarios/growing-database.scn");
     let mut tab = Tab::visiting(Run::of_scenario(&Scenario::parse(text).expect("well-formed")));
-    tab.command(Command::GoToStep { number: 1, is_animated: false });
+    tab.command(Command::GoToStop { number: 1, is_animated: false });
     tab.look_over_time(Dashed::Original, false);
     let has_alarm = |curves: &sim::view::CurvesView| {
         curves.causes.iter().any(|cause| cause.kind == CauseKind::Quota)

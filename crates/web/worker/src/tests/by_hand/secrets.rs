@@ -84,12 +84,7 @@ fn a_recording_of_real_traffic_is_saved_only_on_request() {
         assert!(!tab.session.needs_copy() && tab.session.needs_warning());
 
         // Nor is it saved by way of a file, after all of it has played.
-        let id = tab.ask(|id| Command::Save { id });
-        let Ok(Answer::File(file)) = tab.answer(id) else { panic!("there is a file") };
-        let records = file::unpack(&file[..], u64::MAX).expect("our own file");
-        let stored = Stored::from_records(records).expect("undamaged").expect("a session");
-        let session =
-            Session::in_memory(revive(stored).expect("it opens").run, MemoryReason::Visiting);
+        let session = Session::new(tab.opened_file(), MemoryReason::Visiting);
         let mut tab = Tab::of(session, MemoryStore::default()).settled();
         tab.session.note_user_command(&Command::Undo);
         tab.perform("crash n1");

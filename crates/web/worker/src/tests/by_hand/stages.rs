@@ -334,3 +334,32 @@ fn task_that_has_interrupted_a_write_ends_before_the_next_task() {
     }
     assert_eq!(tab.rows()[1], "Flip a bit on n1: n1 exits");
 }
+
+#[test]
+fn the_request_trace_has_the_events_and_servers_of_the_stages() {
+    use sim::view::StageName::{Applied, Committed, Synced, Written};
+    for (preset, line, count) in [
+        ("etcd", "put pet cat", 4),
+        ("zookeeper", "create /pet cat", 3),
+        ("ensemble-3", "create /pet cat", 4),
+    ] {
+        let mut tab = Tab::by_hand(preset);
+        let follower = Node(tab.leader().0 % tab.world().spec().nodes + 1);
+        tab.type_in(&format!("on {follower} {line}"));
+        tab.command(Command::Pause);
+        let mut shown = Vec::new();
+        for at in 0..tab.frame().action.names.len() {
+            tab.command(Command::Go(Move::Stage(at)));
+            let (_, stage) = tab.frame().action.stage.expect("it is shown");
+            if [Written, Synced, Committed, Applied].contains(&stage.name) {
+                shown.push((tab.world().event(), stage.node));
+            }
+        }
+        let trail = tab.session.run().trail().expect("there is a request");
+        let names = ["record", "synced", "committed", "revision"];
+        let stages = trail.stages().into_iter().filter(|(name, _)| names.contains(name));
+        let traced: Vec<_> =
+            stages.filter_map(|(_, it)| it).map(|it| (it.event, it.node)).collect();
+        assert_eq!((traced.len(), traced), (count, shown), "{preset}");
+    }
+}

@@ -33,14 +33,13 @@ impl Tab {
         tab.watch();
         // A link looks this far ahead for the last outcomes.
         let until_ns = tab.world().now_ns() + sim::scenario::AFTERMATH_NS;
-        tab.session.run_mut().look_for(None, sim_tools::timeline::Wanted::Time(until_ns));
+        tab.session.run_mut().steer(|player| player.look_for(None, Time(until_ns)));
         tab.play(1);
         tab
     }
 
     pub(super) fn visiting(run: Run) -> Tab {
-        let mut tab =
-            Tab::of(Session::in_memory(run, MemoryReason::Visiting), MemoryStore::default());
+        let mut tab = Tab::of(Session::new(run, MemoryReason::Visiting), MemoryStore::default());
         tab.command(Command::Pause);
         tab.command(Command::AutoSpeed);
         tab.look_at(Node(1));
@@ -69,12 +68,12 @@ impl Tab {
 
     /// Opens a link as the worker's shell does.
     pub(super) fn of_link(link: &Link) -> Tab {
-        let (mut tab, caption) =
-            (Tab::visiting(Run::of_scenario(&link.scenario)), Caption::decode(&link.view));
-        tab.session.run_mut().restore_caption(&caption);
-        let id = tab.ask(|id| Command::Seek { id, event: link.moment });
-        assert_eq!(tab.answer(id), Ok(Answer::Done));
-        tab.session.run_mut().open_linked_step(caption.stage);
+        let (run, caption) = Run::of_link(link).expect("it opens");
+        let mut tab = Tab::visiting(run);
+        while tab.session.run().player().is_seeking() {
+            tab.play(1);
+        }
+        tab.session.run_mut().show_linked(&caption);
         tab
     }
 
@@ -405,10 +404,10 @@ fn link_cannot_make_a_step_run_for_days() {
     tab.session.run_mut().select(&Selection::default());
     assert_eq!(tab.answer(id), Ok(Answer::Done));
     let run = tab.session.run_mut();
-    run.open_linked_step(Some((1, 0)));
+    run.show_linked(&Caption { stage: Some((1, 0)), ..Caption::default() });
     let group = Group { begins_ns: second, times: vec![second, far], watched: None, task: None };
-    run.journal.groups_mut(0).insert(group);
-    run.open_linked_step(None);
+    run.journal.groups_mut(BranchId(0)).insert(group);
+    run.show_linked(&Caption::default());
     assert_eq!(tab.world().event(), 1_000);
     assert!(!tab.frame().action.names.is_empty());
 }
@@ -419,7 +418,7 @@ fn way_to_a_step_shows_no_other_stage() {
     tab.command(Command::Go(Move::Step(0)));
     let mut is_over = false;
     tab.session.turn(tab.real_ns + TURN_NS, &mut || std::mem::replace(&mut is_over, true));
-    assert!(tab.session.run().is_travelling(), "one look is not enough");
+    assert!(tab.session.run().player().is_seeking(), "one look is not enough");
     assert!(!tab.session.take_outputs().iter().any(|output| matches!(output, Output::Show(_))));
 }
 
@@ -435,7 +434,7 @@ fn groups_of_a_link_are_not_trusted() {
         let task = Some((Task::Replace(node), Some(node)));
         let mut tab = Tab::of_text(text);
         let group = Group { begins_ns, times, watched: Some(node), task };
-        tab.session.run_mut().journal.groups_mut(0).insert(group);
+        tab.session.run_mut().journal.groups_mut(BranchId(0)).insert(group);
         let last = tab.retold().pop().expect("there are stages");
         assert!(last.1.starts_with("Ready"), "{last:?}");
     }
@@ -449,7 +448,7 @@ fn reload_plays_the_stages_that_its_link_has() {
         assert_eq!(tab.answer(id), Ok(Answer::Done));
         let mut revived = revive(tab.shelf.read()).expect("the session goes on");
         revived.run.await_reload_stages();
-        let mut tab = Tab::of(Session::kept(revived.run, revived.keeper), tab.shelf);
+        let mut tab = Tab::of(Session::new(revived.run, revived.keeper), tab.shelf);
         tab.command(Command::AutoSpeed);
         tab.play(20);
         tab.look_at(Node(1));
@@ -469,7 +468,7 @@ fn reload_that_replays_differently_plays_no_stages() {
     stored.actions = stored.actions.map(|lines| lines.replace("put pet cat", "get pet-cat"));
     let mut revived = revive(stored).expect("the session goes on");
     revived.run.await_reload_stages();
-    let mut tab = Tab::of(Session::kept(revived.run, revived.keeper), tab.shelf);
+    let mut tab = Tab::of(Session::new(revived.run, revived.keeper), tab.shelf);
     tab.command(Command::AutoSpeed);
     tab.look_at(Node(1));
     tab.play(2);

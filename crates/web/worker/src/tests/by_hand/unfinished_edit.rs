@@ -102,5 +102,5 @@ fn a_shared_run_is_saved_as_a_copy_once_its_replay_is_long_enough_to_see() {
     tab.play_slowly(2);
     assert!(tab.session.has_unsaved_work() && !tab.session.needs_copy());
     tab.play_slowly(10);
-    assert!(tab.session.run().replay_percent().is_some() && tab.session.needs_copy());
+    assert!(tab.session.run().player().replay_percent().is_some() && tab.session.needs_copy());
 }

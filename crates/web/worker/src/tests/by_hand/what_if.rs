@@ -201,7 +201,7 @@ fn impossible_change_says_why_and_changes_nothing() {
     ] {
         let refusal = tab.try_edit(StepsAct::Change(change)).expect_err(why);
         assert!(refusal.contains(why), "{refusal}");
-        assert_eq!((tab.text(), tab.session.run().branch()), (text.clone(), 0));
+        assert_eq!((tab.text(), tab.session.run().branch().0), (text.clone(), 0));
     }
 }
 
@@ -219,7 +219,7 @@ fn long_change_shows_progress_and_can_be_cancelled() {
     let mut tab = Tab::of_text("cluster etcd nodes=3 seed=1 tick=20ms\n1s put a 1\n60s get a\n");
     let (text, id) = (tab.text(), tab.send_edit(StepsAct::Change(StepChange::LeaveOut(0))));
     tab.send_edit(StepsAct::Note(1, "typed meanwhile".into()));
-    while tab.session.run().replay_percent() < Some(60) {
+    while tab.session.run().player().replay_percent() < Some(60) {
         assert!(tab.session.run().is_rerunning(), "it has ended without progress");
         let mut is_over = false;
         tab.session.turn(tab.real_ns, &mut || std::mem::replace(&mut is_over, true));
@@ -260,7 +260,11 @@ fn only_the_users_change_asks_for_a_copy() {
         (StepsAct::Change(StepChange::LeaveOut(0)), true),
     ] {
         let mut tab = Tab::of_text(TYPED);
-        tab.session.note_user_command(&Command::EditSteps { id: 0, branch: 0, act: act.clone() });
+        tab.session.note_user_command(&Command::EditSteps {
+            id: 0,
+            branch: BranchId(0),
+            act: act.clone(),
+        });
         _ = tab.try_edit(act.clone());
         assert_eq!(
             (tab.session.needs_copy(), tab.session.needs_warning()),
@@ -476,7 +480,7 @@ fn reload_after_a_note_or_a_look_at_the_original_comes_after_the_last_step() {
         let mut tab = Tab::of_text(TYPED);
         let mut rows = tab.rows();
         tab.go(Move::Step(0));
-        tab.session.keep_from_now_on(Keeper::anew(0, tab.session.run().world()));
+        tab.session.save_as_copy();
         for act in &acts {
             tab.edit(act.clone());
         }
@@ -499,7 +503,7 @@ fn action_inside_an_edited_run_keeps_the_later_steps_at_their_times() {
         tab.change(StepChange::LeaveOut(1));
         assert!(!tab.frame().playback.can_undo, "it would drop the later steps, and keep the edit");
         if reloads {
-            tab.session.keep_from_now_on(Keeper::anew(0, tab.session.run().world()));
+            tab.session.save_as_copy();
             tab = tab.reloaded();
         }
         tab.go(Move::Step(0));

@@ -37,7 +37,7 @@ fn crawl(tab: &mut Tab, turns: u32) {
         tab.hear();
         tab.complete_one();
     }
-    assert!(tab.session.run().is_travelling(), "the replay is not over");
+    assert!(tab.session.run().player().is_seeking(), "the replay is not over");
 }
 
 fn long_run() -> Tab {
@@ -48,20 +48,23 @@ fn long_run() -> Tab {
 }
 
 /// Returns a cluster that no scenario reproduces, like one that was booted from files.
-fn without_beginning(preset: &str) -> Tab {
+pub(super) fn without_beginning(preset: &str) -> Tab {
+    with_room_for_branches(preset, u64::MAX)
+}
+
+fn with_room_for_branches(preset: &str, bytes: u64) -> Tab {
     let mut world = World::of_scenario(&Scenario::parse(welcome(preset).unwrap()).unwrap());
     sim::console::enter(&mut world, "restart all").unwrap();
     world.run_until(1);
     world.forget_recorded();
     assert!(!world.remembers_all());
-    let keeper = Keeper::anew(0, &world);
-    Tab::of(Session::kept(Run::new(world, true), keeper), MemoryStore::default()).settled()
+    let keeper = Keeper::anew(0, &world).with_room_for_branches(bytes);
+    Tab::of(Session::new(Run::new(world, true), keeper), MemoryStore::default()).settled()
 }
 
-fn timeline(tab: &mut Tab) -> (Vec<web_protocol::BranchView>, Option<u32>) {
-    tab.session.run_mut().forget_what_was_told();
-    let Some(Event::Timeline { branches, left, .. }) = tab.session.run_mut().timeline_news() else {
-        panic!("news")
+fn timeline(tab: &Tab) -> (Vec<web_protocol::BranchView>, Option<BranchId>) {
+    let Event::Timeline { branches, left, .. } = tab.session.timeline_event() else {
+        panic!("it is the timeline")
     };
     (branches, left)
 }
@@ -121,12 +124,12 @@ fn past_line_starts_a_branch_only_if_it_does_more_than_read() {
         let mut tab = Tab::by_hand(preset);
         let event = write_both(&mut tab);
         for line in reads.iter().chain(changes) {
-            tab.ask(|id| Command::Branch { id, branch: 0, act: BranchAct::Open });
+            tab.ask(|id| Command::Branch { id, branch: BranchId(0), act: BranchAct::Open });
             seek(&mut tab, event);
             let id = tab.console(line);
             assert!(matches!(tab.answer(id), Ok(Answer::Console(answer)) if answer.ok), "{line}");
-            assert_eq!(tab.session.run().branch() != 0, changes.contains(line), "{line}");
-            assert_eq!(timeline(&mut tab).1, changes.contains(line).then_some(0), "{line}");
+            assert_eq!(tab.session.run().branch().0 != 0, changes.contains(line), "{line}");
+            assert_eq!(timeline(&tab).1, changes.contains(line).then_some(BranchId(0)), "{line}");
         }
     }
 }
@@ -137,7 +140,7 @@ fn past_read_at_a_revision_starts_no_branch() {
     let event = write_both(&mut tab);
     seek(&mut tab, event);
     tab.start(Task::ReadRevision(tab.leader(), 2));
-    assert_eq!((&*last_output(&tab), tab.session.run().branch()), ("cat", 0));
+    assert_eq!((&*last_output(&tab), tab.session.run().branch().0), ("cat", 0));
 }
 
 #[test]
@@ -147,7 +150,7 @@ fn past_read_has_its_own_shell_variables() {
     tab.output("NOW=1");
     seek(&mut tab, event);
     tab.output("OLD=$(etcdctl get pet --print-value-only)");
-    assert_eq!((tab.output("echo $OLD").trim(), tab.session.run().branch()), ("cat", 0));
+    assert_eq!((tab.output("echo $OLD").trim(), tab.session.run().branch().0), ("cat", 0));
     tab.command(Command::Newest);
     assert_eq!(tab.output("echo $NOW$OLD").trim(), "1");
 }
@@ -173,7 +176,7 @@ fn replay_reports_progress_and_changes_nothing_if_it_is_cancelled() {
     tab.command(Command::CancelReplay);
     assert!(tab.answer(waiting).is_err());
     assert_eq!((tab.world().event(), tab.frame().playback.playing), (event, true));
-    assert_eq!((read(&mut tab).as_str(), tab.session.run().branch()), ("dog", 0));
+    assert_eq!((read(&mut tab).as_str(), tab.session.run().branch().0), ("dog", 0));
 }
 
 #[test]
@@ -204,11 +207,11 @@ fn replay_of_a_stored_branch_survives_a_reload_on_its_way() {
     tab.command(Command::Undo);
     tab.play(3);
     let mut tab = tab.reloaded();
-    tab.ask(|id| Command::Branch { id, branch: 1, act: BranchAct::Open });
+    tab.ask(|id| Command::Branch { id, branch: BranchId(1), act: BranchAct::Open });
     crawl(&mut tab, 5);
     let mut tab = Tab::reopened(tab.shelf).settled();
     assert_eq!(read(&mut tab), "cat");
-    tab.ask(|id| Command::Branch { id, branch: 1, act: BranchAct::Open });
+    tab.ask(|id| Command::Branch { id, branch: BranchId(1), act: BranchAct::Open });
     // The user still sees the other branch.
     tab.command(Command::Undo);
     assert_eq!(tab.output("get pet"), "pet\ndog");
@@ -223,7 +226,7 @@ fn branch_without_a_scenario_keeps_its_disks_and_its_console() {
         tab.play(3);
         for (value, lines) in [("dog", 2), ("cat", 1), ("dog", 3)] {
             tab = tab.reloaded();
-            tab.ask(|id| Command::Branch { id, branch: 1, act: BranchAct::Open });
+            tab.ask(|id| Command::Branch { id, branch: BranchId(1), act: BranchAct::Open });
             assert!(tab.frame().playback.playing, "its servers restart");
             assert_eq!(tab.lines.len(), lines, "{preset}");
             assert_eq!(read(&mut tab), value, "{preset}");
@@ -232,37 +235,34 @@ fn branch_without_a_scenario_keeps_its_disks_and_its_console() {
 }
 
 #[test]
-fn branch_beyond_the_limit_is_reported_and_a_cut_image_is_noticed() {
-    let mut tab = without_beginning("etcd");
+fn branch_beyond_the_limit_is_reported() {
+    let mut measured = without_beginning("etcd");
+    write_both(&mut measured);
+    let mut tab = with_room_for_branches("etcd", measured.world().file_bytes());
     write_both(&mut tab);
-    let bytes: u64 = tab.world().disks().map(disk::Disk::used_bytes).sum();
-    for _ in 0..2 {
+    for has_unsaved_work in [false, true] {
         tab.command(Command::Undo);
         tab.play(3);
+        assert_eq!(tab.session.has_unsaved_work(), has_unsaved_work);
     }
-    assert!(!tab.session.has_unsaved_work());
-    let stored = tab.session.run_mut().encode_branches_within(bytes);
-    let omitted: Vec<bool> = timeline(&mut tab).0.iter().map(|branch| branch.is_omitted).collect();
-    assert_eq!((omitted, tab.session.has_unsaved_work()), (vec![false, true, false], true));
-    let (in_file, _) = tab.session.run_mut().encode_for_file().unwrap();
-    assert!(in_file.len() > stored.len() && tab.session.has_unsaved_work());
-    let restores = |bytes| Run::new(tab.world().clone(), false).restore_branches(bytes);
-    assert!(restores(&stored) && !restores(&stored[..stored.len() - 1]));
-    assert!(!restores(&stored[..stored.len() / 2]));
+    let omitted: Vec<bool> = timeline(&tab).0.iter().map(|branch| branch.is_omitted).collect();
+    assert_eq!(omitted, [false, true, false]);
+    assert_eq!(tab.opened_file().timeline().branches().len(), 3);
+    assert!(tab.session.has_unsaved_work());
 }
 
 #[test]
 fn unsaved_changes_begin_with_a_write_and_end_when_the_store_has_the_copy() {
     let run = Run::of_scenario(&Scenario::parse(&format!("{SCENARIO}1s put a 1")).unwrap());
     let mut tab =
-        Tab::of(Session::in_memory(run, MemoryReason::Visiting), MemoryStore::default()).settled();
+        Tab::of(Session::new(run, MemoryReason::Visiting), MemoryStore::default()).settled();
     for (line, is_change) in [("help", false), ("get a", false), ("put b 2", true)] {
         let command = Command::Console { id: 0, at: None, line: line.to_owned(), drive: false };
         tab.session.note_user_command(&command);
         tab.output(line);
         assert_eq!(tab.session.has_unsaved_changes(), is_change, "{line}");
     }
-    tab.session.keep_from_now_on(Keeper::anew(0, tab.world()));
+    tab.session.save_as_copy();
     tab.turn();
     assert!(tab.session.has_unsaved_changes());
     assert!(matches!(tab.statuses.last(), Some(StorageStatus::Persistent { stalled: true, .. })));
@@ -316,11 +316,7 @@ fn file_with_foreign_disks_is_saved_only_on_request() {
     for (mut saved, needs_copy) in
         [(Tab::by_hand("etcd"), true), (without_beginning("etcd"), false)]
     {
-        let slice = crate::keeper::file_slice(saved.session.run_mut()).unwrap();
-        let file = file::pack(&slice, Vec::new()).unwrap();
-        let stored =
-            Stored::from_records(file::unpack(&file[..], u64::MAX).unwrap()).unwrap().unwrap();
-        let session = Session::in_memory(revive(stored).unwrap().run, MemoryReason::Visiting);
+        let session = Session::new(saved.opened_file(), MemoryReason::Visiting);
         let mut tab = Tab::of(session, MemoryStore::default()).settled();
         tab.session.note_user_command(&Command::Undo);
         tab.perform("crash n1");
@@ -342,7 +338,7 @@ fn new_branch_waits_for_the_slice_in_flight() {
     let id = tab.console("put pet owl");
     (0..200).for_each(|_| tab.turn());
     assert!(matches!(tab.statuses.last(), Some(StorageStatus::Persistent { stalled: true, .. })));
-    assert_eq!((tab.session.run().branch(), tab.pending.len()), (1, 1));
+    assert_eq!((tab.session.run().branch().0, tab.pending.len()), (1, 1));
     assert!(tab.answer(id).is_ok());
     assert_eq!(read(&mut tab.reloaded()), "owl");
 }
