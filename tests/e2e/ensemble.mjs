@@ -1,18 +1,19 @@
-// Tests a ZooKeeper ensemble from the cluster menu to a leader change, including its ZooKeeper-specific labels.
+// Tests a ZooKeeper ensemble from a write to a leader change, including its ZooKeeper-specific labels.
 
 import { check, moment, same, until } from "./harness.mjs";
 import { accessible, fits, onEveryScreen, picture } from "./looks.mjs";
 import { visit } from "./session.mjs";
+import { PAUSED_ENSEMBLE, PAUSED_ENSEMBLE_OF_FIVE } from "./starts.mjs";
 
-/** Begins a session with an ensemble, as people do, and adds two clients: one owns a node, and the other watches it. */
-async function choose(visitor, servers) {
-  await visitor.leader();
-  await visitor.choose("cluster", `ZooKeeper, ${servers} servers`);
+/** Opens a paused ensemble, and adds two clients: one owns a node, and the other watches it. */
+async function begin(visitor, link) {
+  await visitor.call("load", link);
   await visitor.page.locator("#internals-menu button", { hasText: "Ensemble" }).waitFor({ state: "attached" });
-  await visitor.hurry();
+  await visitor.leader();
   await visitor.drawer("console");
-  await until("the ensemble to serve", async () => (await visitor.state()).virtual_ns > 700_000_000n);
   for (const line of ["as watcher on n1 addWatch /worker", "as worker on n2 connect -t 4s", "as worker create -e /worker ready"]) await visitor.output(line);
+  // The event reaches the watcher after the reply has reached the owner.
+  await visitor.call("step", 50);
   await visitor.page.locator(".watches", { hasText: "NodeCreated" }).waitFor({ state: "attached" });
 }
 
@@ -27,13 +28,17 @@ async function speaksZab(page, state) {
 
 async function journey(visitor) {
   const { page } = visitor;
-  await choose(visitor, 3);
+  await begin(visitor, PAUSED_ENSEMBLE);
   const leader = await visitor.leader();
   const follower = leader === "n1" ? "n2" : "n1";
   await page.locator(`#server-${leader}`, { hasText: "LEADING · epoch 1" }).waitFor();
   await page.locator(".guest", { hasText: "owns /worker" }).waitFor();
 
-  await visitor.type(`on ${follower} create /greeting hello`);
+  await page.locator("#prompt").fill(`on ${follower} create /greeting hello`);
+  await page.locator("#prompt").press("Enter");
+  await visitor.stage("Applied");
+  await visitor.call("step", 10);
+  await page.locator(".transcript .said", { hasText: "Created /greeting" }).waitFor();
   await visitor.stage("Sent");
   await visitor.says(`forwards writes to the leader, ${leader}`);
   await page.getByRole("button", { name: "Back to now" }).click();
@@ -49,6 +54,7 @@ async function journey(visitor) {
   same(await page.locator(".votes td:first-child").count(), 2, "voters");
   const foretold = (await verdict.innerText()).split(" ")[0];
   await speaksZab(page, "without a leader");
+  await visitor.call("play", 1);
   await page.locator(`#server-${foretold}`, { hasText: "LEADING · epoch 2" }).waitFor();
   await page.locator(".votes p", { hasText: new RegExp(`^${foretold} .*won because`) }).waitFor();
   same(await page.locator(".votes .forecast").count(), 0, "forecasts after the election");
@@ -67,9 +73,8 @@ async function journey(visitor) {
 
 async function screens(visitor, screen) {
   const { page } = visitor;
-  await choose(visitor, 5);
+  await begin(visitor, PAUSED_ENSEMBLE_OF_FIVE);
   await visitor.output("create /greeting hello");
-  await visitor.call("pause");
   for (const panel of ["Compare servers", "Sessions", "Leader and quorum", "Ensemble"]) {
     await visitor.show(panel);
     await moment(300);

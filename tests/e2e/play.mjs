@@ -4,6 +4,7 @@
 import { Visitor, check, same, until } from "./harness.mjs";
 import { accessible, fromTopBar, illegible } from "./looks.mjs";
 import { visit } from "./session.mjs";
+import { PAUSED_ENSEMBLE, PAUSED_ETCD } from "./starts.mjs";
 
 const SCREENS = { desktop: { width: 1440, height: 900 }, laptop: { width: 1280, height: 720 }, phone: { width: 390, height: 844 } };
 /** At these stages Storage shows a copy of the server, which is ahead of the starting server. */
@@ -65,6 +66,9 @@ async function walk({ page }, checks = {}) {
 
 const over = ({ page }) => page.locator(".play-stages[data-over=true]").waitFor();
 
+/** Pauses at the end of the last action, so that the next action has a fixed time. */
+const lastStage = async (visitor) => visitor.stage(await visitor.page.locator(".play-stages > ol > li > button").last().textContent());
+
 async function cutAt(visitor, stage) {
   const leader = await visitor.leader();
   await press(visitor, "Write");
@@ -116,7 +120,7 @@ async function crashWhilePlaying(visitor) {
 async function isolatedLeader(visitor) {
   const leader = await visitor.leader();
   await press(visitor, "Write");
-  await over(visitor);
+  await lastStage(visitor);
   await visitor.press(`Talk to ${leader}`);
   await press(visitor, "Isolate");
   await visitor.stage("Isolated");
@@ -204,7 +208,7 @@ const flip = (remedy) => async (visitor, { log }) => {
   const { page } = visitor;
   const server = await visitor.leader();
   await press(visitor, "Write");
-  await over(visitor);
+  await lastStage(visitor);
   await visitor.show(log);
   await press(visitor, "Flip a bit");
   await visitor.show("Storage");
@@ -271,20 +275,29 @@ async function keyboard(visitor) {
   await page.locator("#server-n2.leader").waitFor();
 }
 
-const ETCD = { name: "etcd", replay: "Replay WAL", log: "Write-ahead log" };
+const ETCD = { name: "etcd", replay: "Replay WAL", log: "Write-ahead log", link: PAUSED_ETCD };
 const STANDALONE = { name: "ZooKeeper, 1 server", replay: "Replay log", log: "Transaction log" };
-const ENSEMBLE = { name: "ZooKeeper, 3 servers", replay: "Replay log" };
+const ENSEMBLE = { name: "ZooKeeper, 3 servers", replay: "Replay log", link: PAUSED_ENSEMBLE };
+
+/** These tasks stop no leader, so they begin in the user's own cluster. The others begin at a fixed link. */
+const WITHOUT_ELECTION = [withoutFsync, shrink, purge, nextSnapshot, farBehind, findAgain];
+
+async function settle(visitor, cluster) {
+  if (cluster !== ETCD) {
+    await visitor.choose("cluster", cluster.name);
+    await visitor.page.getByLabel("Path", { exact: true }).waitFor();
+  }
+  await visitor.hurry();
+  await until("the servers to settle", async () => (await visitor.state()).virtual_ns > 700_000_000n);
+}
 
 function journey(claim, test, cluster, screen, options = {}) {
+  const link = WITHOUT_ELECTION.includes(test) ? undefined : cluster.link;
   const play = async (visitor, context) => {
     await visitor.page.locator(".node").first().waitFor();
-    if (cluster !== ETCD) {
-      await visitor.choose("cluster", cluster.name);
-      await visitor.page.getByLabel("Path", { exact: true }).waitFor();
-    }
-    // Reading the state makes this a script, whose speed would be fixed.
-    await visitor.hurry();
-    await until("the servers to settle", async () => (await visitor.state()).virtual_ns > 700_000_000n);
+    if (link) await visitor.leader();
+    else await settle(visitor, cluster);
+    // Reading the state has made this a script, whose speed would be fixed.
     await visitor.choose("speed", "Auto: stage by stage");
     await visitor.stayInside();
     await visitor.unfold();
@@ -293,7 +306,7 @@ function journey(claim, test, cluster, screen, options = {}) {
   return {
     claim: `play: ${claim} (${cluster.name}, ${screen})`,
     journey: test === lose && cluster === ETCD && screen === "laptop",
-    test: ({ address }) => visit({ address: `${address}#workbench` }, play, { viewport: SCREENS[screen], ...options }),
+    test: ({ address }) => visit({ address: address + (link ?? "#workbench") }, play, { viewport: SCREENS[screen], ...options }),
   };
 }
 

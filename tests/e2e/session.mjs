@@ -2,6 +2,7 @@
 
 import { readFile } from "node:fs/promises";
 import { Visitor, check, inWindow, same, until } from "./harness.mjs";
+import { PAUSED_ETCD } from "./starts.mjs";
 
 /** Runs a test as a first-time user. */
 export function visit({ address }, test, options) {
@@ -96,13 +97,11 @@ export const session = [
   },
   {
     claim: "a write that only a deposed leader has is shown as overwritten",
-    test: (place) =>
-      visit(place, async (visitor) => {
-        await visitor.hurry();
+    test: ({ address }) =>
+      visit({ address: address + PAUSED_ETCD }, async (visitor) => {
         const old = await visitor.leader();
         await visitor.output("put a first");
-        // The write must arrive before the leader steps down.
-        await visitor.call("pause");
+        // The run is paused, so the write arrives before the leader steps down.
         await visitor.output(`isolate ${old}`);
         const lost = await visitor.run(`on ${old} put a lost`);
         await visitor.hurry();

@@ -4,6 +4,7 @@ import { Visitor, inWindow, same, until } from "./harness.mjs";
 import { accessible, illegible, picture } from "./looks.mjs";
 import { press } from "./play.mjs";
 import { visit } from "./session.mjs";
+import { PAUSED_ETCD } from "./starts.mjs";
 
 const SCREENS = { laptop: { width: 1280, height: 720 }, phone: { width: 390, height: 844 } };
 const ROWS = [
@@ -27,8 +28,6 @@ const over = (page) => page.locator(".play-stages[data-over=true]").waitFor();
 async function share(visitor) {
   const { page } = visitor;
   await visitor.says("n2 is the leader");
-  // A write just after the election would first wait for the leader, in a stage of its own.
-  await until("a settled cluster", async () => parseFloat(await page.locator(".clock").innerText()) > 0.3);
   await press(visitor, "Write");
   await press(visitor, "Write");
   await visitor.stage("Written");
@@ -94,7 +93,7 @@ export const steps = Object.entries(SCREENS).map(([screen, viewport]) => ({
   claim: `steps: a link opens at its sender's stage, and retells every step (${screen})`,
   journey: screen === "laptop",
   test: ({ address }) =>
-    visit({ address: `${address}#workbench` }, async (sender) => {
+    visit({ address: address + PAUSED_ETCD }, async (sender) => {
       const { seen, link } = await share(sender);
       await inWindow(async (context) => read(await Visitor.arrive(context, link), screen, seen), { viewport });
     }),

@@ -5,6 +5,7 @@ import { CLI, Visitor, check, inWindow, same, until } from "./harness.mjs";
 import { accessible, fromTopBar, illegible, picture } from "./looks.mjs";
 import { postponeEffects, press } from "./play.mjs";
 import { visit } from "./session.mjs";
+import { PAUSED_ETCD } from "./starts.mjs";
 import { asks } from "./users-work.mjs";
 
 const SCREENS = { laptop: { width: 1280, height: 720 }, phone: { width: 390, height: 844 } };
@@ -67,7 +68,6 @@ async function largeCluster(visitor, screen) {
   await visitor.says("n2 is the leader");
   await press(visitor, "Crash");
   await visitor.stage("Election");
-  // Depending on the time of the crash, the other follower is campaigning too.
   const [candidate] = (await page.locator(".play-stages .sentence").innerText()).match(/n\d/);
   await page.locator(`.whole-cluster #server-${candidate}.candidate`).waitFor();
   await picture(visitor, screen, "cluster-election");
@@ -158,6 +158,7 @@ async function laterRows(visitor, screen) {
 }
 
 const inWorkbench = (test, options) => ({ address }) => visit({ address: `${address}#workbench` }, test, options);
+const fromLink = (test, options) => ({ address }) => visit({ address: address + PAUSED_ETCD }, test, options);
 
 export const whatIf = [
   ...Object.entries(SCREENS).flatMap(([screen, viewport]) => [
@@ -168,17 +169,17 @@ export const whatIf = [
     {
       claim: `what if: a reader moves a crash in four clicks, and keeps the copy (${screen})`,
       journey: screen === "laptop",
-      test: inWorkbench(async (sender) => {
+      test: fromLink(async (sender) => {
         const link = await share(sender);
         await inWindow(async (context) => crashEarlier(await Visitor.arrive(context, link), screen), { viewport });
       }),
     },
     {
       claim: `cluster view: it opens for an election, and a link keeps a chosen view (${screen})`,
-      test: inWorkbench((visitor) => largeCluster(visitor, screen), { viewport }),
+      test: fromLink((visitor) => largeCluster(visitor, screen), { viewport }),
     },
   ]),
   { claim: "what if: the keyboard keeps its place in a step's form", test: inWorkbench(byKeyboard) },
   { claim: "what if: a link has what was taken out only on request", test: inWorkbench(sharesOriginalOnRequest) },
-  { claim: "what if: a note survives a reload before Done, and changes no outcome", test: inWorkbench(unfinishedNote) },
+  { claim: "what if: a note survives a reload before Done, and changes no outcome", test: fromLink(unfinishedNote) },
 ];
