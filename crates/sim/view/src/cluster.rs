@@ -30,8 +30,10 @@ pub struct ClusterView {
     pub groups: Vec<Vec<Node>>,
     /// The voting members. Empty unless the network is partitioned.
     pub voters: Vec<Node>,
-    /// Loss and delay rules as scenario lines.
-    pub network_rules: Vec<String>,
+    /// Whether a link loses, delays or otherwise disturbs messages, or is cut in one direction.
+    pub has_link_faults: bool,
+    /// The servers with a delay on all their messages.
+    pub slowed: Vec<Node>,
     /// The in-flight messages, oldest first.
     pub messages: Vec<MessageView>,
     /// Recently lost messages, oldest first.

@@ -68,6 +68,7 @@ async fn a_slow_follower_lacks_a_committed_write() {
     screen.click("Write").await;
     screen.click("Committed").await;
     assert_eq!(screen.texts(".compared header > b"), ["", "", "1 behind"]);
+    assert_eq!(screen.texts(".compared header > span + span"), ["", "", "slowed down"]);
     assert!(bars(&screen, "n3", ".lack").len() == 1 && bars(&screen, "n3", ".needed").is_empty());
 }
 

@@ -277,6 +277,15 @@ impl Network {
         self.rules.all().map(ToString::to_string).chain(cuts).collect()
     }
 
+    /// Returns the servers with a delay on all their messages.
+    pub fn slowed(&self) -> Vec<Node> {
+        let slowed = |rule: &Rule| match (rule.effect, rule.of.links) {
+            (Effect::Delay(_), Links::Of(node)) if rule.of.kinds.is_all() => Some(node),
+            _ => None,
+        };
+        self.rules.all().filter_map(slowed).collect()
+    }
+
     /// Returns the faults that have affected a message.
     pub(crate) fn fired(&self) -> &FaultNames {
         &self.fired

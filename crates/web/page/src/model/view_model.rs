@@ -56,8 +56,10 @@ pub(crate) struct ViewModel {
     pub(crate) groups: Rc<Vec<Vec<Node>>>,
     /// The members that have a vote, while the network is partitioned.
     pub(crate) voters: Rc<Vec<Node>>,
-    /// Active loss and delay rules.
-    pub(crate) rules: Rc<Vec<String>>,
+    /// Whether a link disturbs messages, or is cut in one direction.
+    pub(crate) has_link_faults: bool,
+    /// The servers with a delay on all their messages.
+    pub(crate) slowed: Rc<Vec<Node>>,
     /// Clients and loads.
     pub(crate) clients: Rc<ClientsView>,
     /// The story's text.
@@ -185,7 +187,8 @@ impl ViewModel {
             leader: cluster.leader,
             nodes: keep(before.map(|scene| &scene.nodes), cluster.nodes),
             groups: keep(before.map(|scene| &scene.groups), cluster.groups),
-            rules: keep(before.map(|scene| &scene.rules), cluster.network_rules),
+            has_link_faults: cluster.has_link_faults,
+            slowed: keep(before.map(|scene| &scene.slowed), cluster.slowed),
             clients: keep(before.map(|scene| &scene.clients), cluster.clients),
             narration: cluster
                 .narration
@@ -239,7 +242,7 @@ impl ViewModel {
 
     /// Returns whether the network has no partition, loss or delay.
     pub(crate) fn is_whole(&self) -> bool {
-        self.groups.len() < 2 && self.rules.is_empty()
+        self.groups.len() < 2 && !self.has_link_faults
     }
 }
 

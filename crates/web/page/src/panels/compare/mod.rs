@@ -89,15 +89,10 @@ fn fault(scene: &ViewModel, node: Node) -> Option<Text> {
     // The leader itself may be the one that is cut off, so only the majority counts.
     let side = scene.groups.iter().find(|group| group.contains(&node));
     let voters = side.into_iter().flatten().filter(|one| scene.voters.contains(one)).count();
-    let own = format!(" {node}");
     if scene.groups.len() > 1 && voters <= scene.voters.len() / 2 {
         return Some(words::CUT_OFF);
     }
-    scene
-        .rules
-        .iter()
-        .any(|rule| rule.starts_with("delay ") && rule.ends_with(&own))
-        .then_some(words::SLOWED)
+    scene.slowed.contains(&node).then_some(words::SLOWED)
 }
 
 #[component]
