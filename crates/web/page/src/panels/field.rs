@@ -8,6 +8,9 @@ use crate::actions::language::use_language;
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
     pub(super) label: phrase::Text,
+    /// The name by which its form finds it.
+    #[prop_or_default]
+    pub(super) name: Option<AttrValue>,
     /// The text at first. Give the field another key to replace it.
     #[prop_or_default]
     pub(super) text: String,
@@ -21,7 +24,7 @@ pub(super) struct Props {
 }
 
 #[component]
-pub(super) fn Field(Props { label, text, placeholder, prose_max, on_input }: &Props) -> Html {
+pub(super) fn Field(Props { label, name, text, placeholder, prose_max, on_input }: &Props) -> Html {
     use_language();
     let (field, text) = (use_node_ref(), text.clone());
     // Unlike the value, the default leaves alone what the user has typed before a late effect.
@@ -34,6 +37,7 @@ pub(super) fn Field(Props { label, text, placeholder, prose_max, on_input }: &Pr
     html! {
         <input
             ref={field}
+            name={name.clone()}
             class={off.map(|_| "mono")}
             aria-label={label.spoken()}
             placeholder={placeholder.clone()}

@@ -20,6 +20,9 @@ use crate::panels::field::Field;
 use crate::panels::text::{ToHtml as _, option, single};
 use crate::words::{self, steps};
 
+/// The name of the fields that *Done* sends. The other fields take effect at once.
+const SENT: &str = "sent";
+
 /// Returns a click handler that edits the steps of a branch.
 pub(super) fn editing(actions: &Actions, branch: BranchId, act: StepsAct) -> Callback<MouseEvent> {
     single(actions.clicking(move |actions| {
@@ -101,7 +104,12 @@ pub(super) fn Form(Props { drafts, form, branch, note }: &Props) -> Html {
         }
         StepsForm::Insert(step) => html! {
             <>
-                <Field label={steps::COMMAND} placeholder={steps::EXAMPLE} text={draft.concat()} />
+                <Field
+                    name={SENT}
+                    label={steps::COMMAND}
+                    placeholder={steps::EXAMPLE}
+                    text={draft.concat()}
+                />
                 <p>{ steps::insert_hint(step + 1) }</p>
             </>
         },
@@ -156,7 +164,7 @@ fn sender(
 
 /// Returns the values of a form's commands, or of its setting and value.
 fn typed(form: &Element) -> Vec<String> {
-    let fields = form.query_selector_all(".mono").expect("a valid selector");
+    let fields = form.query_selector_all(&format!("[name={SENT}]")).expect("a valid selector");
     let value = |field: web_sys::Node| match field.dyn_into::<HtmlSelectElement>() {
         Ok(select) => select.value(),
         Err(input) => input.unchecked_into::<HtmlInputElement>().value(),
@@ -206,7 +214,7 @@ fn StepFields(StepProps { form, draft, note, on_act }: &StepProps) -> Html {
     let (step, on_change) = (form.step, on_act.reform(StepsAct::Change));
     let command = |(at, text): (usize, &String)| {
         let (key, text) = (format!("{at} {text}"), draft.get(at).unwrap_or(text).clone());
-        html! { <Field {key} label={steps::COMMAND} {text} /> }
+        html! { <Field {key} name={SENT} label={steps::COMMAND} {text} /> }
     };
     html! {
         <>
@@ -286,6 +294,7 @@ fn SettingFields(SettingProps { settings }: &SettingProps) -> Html {
     html! {
         <>
             <select
+                name={SENT}
                 class="mono grows"
                 aria-label={steps::SETTING.spoken()}
                 onchange={move |it| at.set(chosen(&it))}
@@ -294,6 +303,7 @@ fn SettingFields(SettingProps { settings }: &SettingProps) -> Html {
             </select>
             <Field
                 key={key.clone()}
+                name={SENT}
                 label={steps::NEW_VALUE}
                 placeholder={steps::DEFAULT.spoken()}
                 {text}
