@@ -2,7 +2,7 @@
 
 use gloo::timers::callback::Timeout;
 use phrase::Text;
-use sim_view::{Ending, Node};
+use sim_view::{Ending, Node, StageName};
 use yew::prelude::*;
 
 use crate::actions::table::{Action, Possible};
@@ -19,7 +19,7 @@ use crate::panels::menu::action_button;
 use crate::panels::notices::notices;
 use crate::panels::play::stages::sentence;
 use crate::panels::storage::{self, Storage};
-use crate::panels::text::{around, link, within};
+use crate::panels::text::{ToHtml as _, link};
 use crate::words;
 use web_protocol::Command;
 
@@ -40,22 +40,22 @@ const STEPS: &str = r#"<circle cx="20" cy="20" r="8"/><circle class="new" cx="20
 
 pub(super) fn welcome(actions: &Actions, page: &Page, motion: &SharedMotion) -> Html {
     let scene = page.scene.as_ref();
-    let heading = around(
-        "header",
-        "",
-        vec![within("h1", "", words::HEADLINE), within("p", "", words::INTRODUCTION)],
-    );
     let lab =
         scene.map_or_else(|| super::starting(page), |scene| lab(actions, page, scene, motion));
-    let side = scene.map(|_| side(page)).unwrap_or_default();
-    [
-        notices(actions, page),
-        around("section", "lab", vec![heading, lab]),
-        within("aside", "side", side),
-        doors(),
-    ]
-    .into_iter()
-    .collect()
+    html! {
+        <>
+            { notices(actions, page) }
+            <section class="lab">
+                <header>
+                    <h1>{ words::HEADLINE.html() }</h1>
+                    <p>{ words::INTRODUCTION.html() }</p>
+                </header>
+                { lab }
+            </section>
+            <aside class="side">{ scene.map(|_| side(page)) }</aside>
+            { doors() }
+        </>
+    }
 }
 
 fn write(actions: &Actions) {
@@ -129,12 +129,16 @@ fn caption(scene: &ViewModel, is_untouched: bool) -> Html {
     let action = &scene.action;
     let is_written =
         scene.trail.as_ref().is_some_and(|trail| trail.ending() == Some(Ending::Acknowledged));
+    // A leader's crash ends with the election, or with the fate of a write that it has interrupted.
+    let has_failed_over = action.stage.as_ref().is_some_and(|(_, stage)| {
+        stage.needs_cluster || matches!(stage.name, StageName::Committed | StageName::WriteLost)
+    });
     match (&action.stage, scene.leader) {
         _ if action.is_over && is_untouched && is_written => words::AFTER_WRITE.into(),
-        (Some((_, stage)), Some(_)) if action.is_over && !action.line.starts_with("crash") => {
+        (Some((_, stage)), Some(_)) if action.is_over && !has_failed_over => {
             html! { <>{ sentence(stage) }{ " " }{ words::AFTER_RESTART }</> }
         }
-        (_, Some(leader)) if action.is_over && action.line.starts_with("crash") && is_written => {
+        (_, Some(leader)) if action.is_over && has_failed_over && is_written => {
             words::survived(leader).into()
         }
         (Some((_, stage)), _) => sentence(stage),
@@ -167,26 +171,25 @@ fn doors() -> Html {
     };
     let run = |link: Text| Address::Link(link.spoken().to_owned());
     let door = |address: Address, figure: Html, [kind, title, text]: [Text; 3]| {
-        let words = around(
-            "div",
-            "",
-            vec![within("span", "cap", kind), within("b", "", title), within("p", "", text)],
-        );
-        link("door", &address, [within("figure", "", figure), words].into_iter().collect::<Html>())
+        let inside = html! {
+            <>
+                <figure>{ figure }</figure>
+                <div>
+                    <span class="cap">{ kind.html() }</span>
+                    <b>{ title.html() }</b>
+                    <p>{ text.html() }</p>
+                </div>
+            </>
+        };
+        link("door", &address, inside)
     };
-    around(
-        "nav",
-        "doors",
-        vec![
-            door(Address::Workbench, figure(RECORDS), words::TO_SERVER),
-            door(
-                Address::story(words::FIRST_LESSON),
-                super::gallery::picture(paths),
-                words::TO_STORY,
-            ),
-            door(Address::story(words::SIZE_LESSONS[0].0), figure(SAWTOOTH), words::TO_GROWTH),
-            door(run(words::ENSEMBLE_RUN), figure(TREE), words::TO_ENSEMBLE),
-            door(run(words::EXAMPLE_RUN), figure(STEPS), words::TO_EXAMPLE),
-        ],
-    )
+    html! {
+        <nav class="doors">
+            { door(Address::Workbench, figure(RECORDS), words::TO_SERVER) }
+            { door(Address::story(words::FIRST_LESSON), super::gallery::picture(paths), words::TO_STORY) }
+            { door(Address::story(words::SIZE_LESSONS[0].0), figure(SAWTOOTH), words::TO_GROWTH) }
+            { door(run(words::ENSEMBLE_RUN), figure(TREE), words::TO_ENSEMBLE) }
+            { door(run(words::EXAMPLE_RUN), figure(STEPS), words::TO_EXAMPLE) }
+        </nav>
+    }
 }
