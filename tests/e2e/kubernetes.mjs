@@ -123,7 +123,6 @@ async function storedBytes({ page }) {
   await tab(page, "Keys");
   await page.locator(".reading-bar input").first().fill("/registry/secrets/payments/card");
   await page.keyboard.press("Enter");
-  await button(page, "Numbers").click();
   await until("one key", async () => (await page.locator(".keys-list button").count()) === 1);
   await page.locator(".keys-list button").click();
   await masked(page, "in Keys");

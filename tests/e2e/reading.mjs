@@ -109,7 +109,7 @@ async function shown(visitor, screen) {
   await picture(visitor, screen, "reading-5-records");
   await accessible(visitor, "records");
   await tab("Keys").click();
-  await page.locator(".reading .revisions .put").first().waitFor();
+  await page.locator(".reading .lifelines .tile").first().waitFor();
   await picture(visitor, screen, "reading-6-keys");
   await accessible(visitor, "keys");
   await tab("Pages").click();
@@ -345,12 +345,14 @@ export const reading = [
         await picked.filter({ hasText: "meta" }).waitFor();
         same(await picked.locator(".offset").innerText(), "4096", "the second page");
         await tab("Keys").click();
-        same(await page.locator(".reading .revisions .goes").count(), 0, "nothing is compacted");
+        same(await page.locator(".reading .lifelines .compacted").count(), 0, "nothing is compacted");
         await page.getByLabel("Drag to preview").fill("2");
-        await page.locator(".reading .revisions .put.goes").first().waitFor();
+        await page.locator(".reading .lifelines .compacted:not(.tombstone)").first().waitFor();
         await page.getByText("keeps revision 4, which a read at 4 returns").waitFor();
-        await page.getByRole("button", { name: "Numbers" }).click();
         await page.getByRole("columnheader", { name: "version" }).waitFor();
+        const last = page.locator(".keys-table .pick").last();
+        await last.click();
+        await page.locator(".reading .lifelines").getByRole("group", { name: await last.textContent(), exact: true }).waitFor();
       }),
   },
   {

@@ -4,20 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::Label;
 
-/// The revisions of the displayed keys of a data directory.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct HistoryView {
-    /// The revision of the previewed or completed compaction, or 0 for none.
-    pub at: i64,
-    /// The revisions that changed a displayed key, in ascending order.
-    pub columns: Vec<i64>,
-    /// Whether there are earlier revisions.
-    pub has_earlier: bool,
-    /// One row per displayed key, in the order of the key list.
-    pub rows: Vec<KeyHistory>,
-}
-
-/// A few neighboring keys in the index of a running server.
+/// A few neighboring keys in the index of a running server, or the loaded keys of a data directory.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeyIndexView {
     /// The keys in order, with those that a compaction has removed from the index but not yet from the database.
@@ -76,10 +63,8 @@ pub struct Lifeline {
 /// One key: etcd's `keyIndex`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeyHistory {
-    /// The key's changes within the displayed columns, in ascending order.
+    /// The key's newest changes, in ascending order.
     pub changes: Vec<ChangeView>,
-    /// The number of generations, including the current generation.
-    pub generations: u64,
     /// The revision at or below the compact revision that compaction keeps.
     pub stays: Option<i64>,
     /// The number of revisions that compaction removes.
@@ -102,7 +87,7 @@ pub struct ChangeView {
     /// The revision that began its generation, or 0 if only a tombstone is left. Unlike the generation's position, this
     /// stays the same in a compaction.
     pub created: i64,
-    /// The write in its row. A data directory's history has none.
+    /// The write in its row. A data directory's has no value, which could be a secret.
     pub label: Option<Label>,
     /// It deletes the key, which ends a generation.
     pub is_tombstone: bool,

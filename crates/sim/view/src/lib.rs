@@ -68,8 +68,8 @@ pub use ensemble::{Remark, Sheet, SheetKind, ZabPhase};
 pub use extents::{Extents, FileRun, Lack, TermRun};
 pub use external::{ExternalClientView, LeaseView};
 pub use history::{
-    ChangeView, CompactionEffect, CompactionPhase, CompactionView, HistoryView, KeyHistory,
-    KeyIndexView, Lifeline, WatchCursor,
+    ChangeView, CompactionEffect, CompactionPhase, CompactionView, KeyHistory, KeyIndexView,
+    Lifeline, WatchCursor,
 };
 pub use logs::{Content, LogView};
 pub use outcome::{StepOutcome, StepResult};

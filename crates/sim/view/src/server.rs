@@ -4,7 +4,7 @@ use phrase::Phrase;
 use serde::{Deserialize, Serialize};
 
 use super::cluster::NodeView;
-use super::history::HistoryView;
+use super::history::KeyIndexView;
 use super::recovery::RecoveryView;
 use super::turns::LoopView;
 use super::znodes::ZookeeperView;
@@ -108,7 +108,7 @@ pub struct StoreView {
     /// The number of deleted keys in `total`.
     pub deleted: u64,
     /// The revisions of these keys, in a data directory.
-    pub history: Option<HistoryView>,
+    pub history: Option<Box<KeyIndexView>>,
 }
 
 /// A key and its retained history.

@@ -332,8 +332,8 @@ impl Opened {
             self.store_at(revision)?;
         let (range, store) = (beginning_with(prefix), state.store());
         let keys = store_view(store, revision, &range, window);
-        let history =
-            (revision == 0).then(|| history_view(store, &range, &keys, (past.cut, past.until)));
+        let history = (revision == 0)
+            .then(|| Box::new(history_view(store, &range, &keys, (past.cut, past.until))));
         let store = StoreView { history, ..keys };
         let (prefix, without_log) = (prefix.to_owned(), without_log.cloned());
         Ok(Keys { first: window.first, revision, prefix, without_log, store, past, last_revision })

@@ -69,8 +69,8 @@ fn revisions_are_drawn_as_those_of_the_server_that_wrote_them() {
         let listed = etcd(live(&world, past)).store;
         let expected = history_view(store, &KeyRange::all(), &listed, (past.cut, past.until));
         let found = keys(&mut directory, past).store.history.expect("those of now are drawn");
-        assert!(found.rows.iter().any(|row| !row.changes.is_empty()), "{found:?}");
-        assert_eq!(found, expected, "{past:?}");
+        assert!(found.rows.iter().any(|row| !row.history.changes.is_empty()), "{found:?}");
+        assert_eq!(*found, expected, "{past:?}");
     }
 }
 

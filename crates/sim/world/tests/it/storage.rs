@@ -2,8 +2,8 @@
 
 use sim::scenario::SECOND_NS;
 use sim::view::{
-    CompactionEffect, CompactionPhase, FileRole, KeyIndexView, Lifeline, Opened, Query, StateView,
-    TrailKind,
+    CompactionEffect, CompactionPhase, FileRole, KeyHistory, KeyIndexView, Lifeline, Opened, Query,
+    StateView, TrailKind,
 };
 use sim::{Node, World};
 use sim_tools::viewer::{Viewer, contents};
@@ -61,8 +61,10 @@ fn a_compaction_that_is_considered_shows_what_a_reader_there_needs() {
     assert_eq!(with(&index, CompactionEffect::Goes), [vec![2, 4, 5, 6, 8], vec![3, 7, 9]]);
     assert_eq!(with(&index, CompactionEffect::Later), [vec![], vec![12]]);
     let [one, other] = [0, 1].map(|row| &index.rows[row].history);
-    assert_eq!((one.generations, one.goes, one.stays), (2, 5, Some(10)));
-    assert_eq!((other.generations, other.goes, other.stays), (1, 3, Some(11)));
+    let generations =
+        |key: &KeyHistory| key.changes.chunk_by(|a, b| a.created == b.created).count();
+    assert_eq!((generations(one), one.goes, one.stays), (2, 5, Some(10)));
+    assert_eq!((generations(other), other.goes, other.stays), (1, 3, Some(11)));
     assert_eq!(world.fingerprint(), before, "nothing was compacted");
 }
 

@@ -125,8 +125,8 @@ pub(crate) struct Directory {
     pub(crate) nodes: Option<Rc<Nodes>>,
     /// The error from the last key or node query.
     pub(crate) keys_refused: Option<Phrase>,
-    /// Whether keys show revision numbers instead of the revision chart.
-    pub(crate) has_numbers: bool,
+    /// The key that was expanded or collapsed last. Its revisions are drawn.
+    pub(crate) last_key: Option<String>,
     /// The expanded keys and nodes.
     pub(crate) open_keys: Set<String>,
     /// The full values of expanded keys, as they arrive from the reader.
@@ -151,10 +151,6 @@ pub(crate) struct Directory {
 
 /// An event that changes the directory state.
 #[derive(Debug)]
-#[cfg_attr(
-    not(target_arch = "wasm32"),
-    expect(clippy::large_enum_variant, reason = "it is moved only once or twice")
-)]
 pub(crate) enum ReadingEvent {
     /// The user opened the file chooser.
     Choose,
@@ -174,8 +170,6 @@ pub(crate) enum ReadingEvent {
     Object(String),
     /// The user expanded or collapsed a key.
     ToggleKey(String),
-    /// The user switched between revision numbers and the chart.
-    Numbers(bool),
     /// The user requested a repair or an export.
     Make(Rewrite),
     /// The user returned to the cluster.
@@ -347,11 +341,11 @@ impl Directory {
                 }
             }
             ReadingEvent::ToggleKey(key) => {
+                self.last_key = Some(key.clone());
                 if !self.open_keys.remove(&key) {
                     self.open_keys.insert(key);
                 }
             }
-            ReadingEvent::Numbers(has_numbers) => self.has_numbers = has_numbers,
             ReadingEvent::Make(rewrite) => self.make(&rewrite, RewriteProgress::Working),
             ReadingEvent::Reply(question, told) => self.told(question.as_ref(), told),
             ReadingEvent::Choose

@@ -11,11 +11,6 @@ pub(crate) fn drawn(markup: String) -> Html {
     Html::from_html_unchecked(markup.into())
 }
 
-/// Formats an SVG path.
-pub(crate) fn path(class: &str, shape: &str) -> String {
-    format!("<path class=\"{class}\" d=\"{shape}\"/>")
-}
-
 /// The outline of a role's glyph around the origin, `size` from centre to tip.
 pub(crate) fn role_path(part: Part, size: f64) -> String {
     match part {

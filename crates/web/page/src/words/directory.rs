@@ -57,9 +57,7 @@ pub(crate) const TO_REPAIR: Text = text!("Repair it");
 pub(crate) const TO_REPAIR_TEXT: Text =
     text!("What is readable can be saved to new files, with a list of what is lost.");
 
-pub(crate) const AS_NUMBERS: Text = text!("Numbers");
-pub(crate) const AS_NUMBERS_TITLE: Text =
-    text!("create_revision, mod_revision and version in place of the picture of all revisions");
+pub(crate) const HISTORY_HINT: Text = text!("Click a key in the table to see its revisions here.");
 
 pub(crate) const EXPORT: Text = text!("Export");
 pub(crate) const EXPORT_TEXT: Text =

@@ -1,13 +1,11 @@
 //! UI text for the storage panels, with current values and upstream identifiers. Text between backticks is rendered as
 //! code.
 
-use std::cmp::Ordering;
-
 use phrase::{Text, text};
-use sim_view::{ChangeView, DroppedBy, DroppedView, KeyHistory, Node, RebuiltLog};
+use sim_view::{DroppedBy, DroppedView, KeyHistory, Node, RebuiltLog};
 
 use super::quantity::{count, size};
-use super::{SLOT, list, sentences};
+use super::{SLOT, sentences};
 
 pub(crate) const EXPLAIN: Text = text!("Explain");
 pub(crate) const SENTINEL: Text =
@@ -62,30 +60,9 @@ pub(super) fn revisions(number: u64) -> String {
     if number == 1 { said!("1 revision") } else { said!("{} revisions", count(number)) }
 }
 
-/// Returns the accessible description of a key's revisions.
-pub(crate) fn changes(row: &KeyHistory) -> String {
-    let change = |at: &ChangeView| {
-        let revision = at.revision;
-        if at.is_tombstone {
-            said!("a revision" => "deleted {revision}")
-        } else {
-            said!("a revision" => "put {revision}")
-        }
-    };
-    if row.changes.is_empty() {
-        return said!("not changed by these revisions");
-    }
-    list(&row.changes.iter().map(change).collect::<Vec<_>>())
-}
-
-/// Explains what a compaction at a revision does to the key in the [`SLOT`]. `compacted` is the revision of the last
-/// compaction.
-pub(crate) fn fate(row: &KeyHistory, at: i64, compacted: i64) -> String {
+/// Explains what a compaction at a revision does to the key in the [`SLOT`].
+pub(crate) fn fate(row: &KeyHistory, at: i64) -> String {
     let KeyHistory { stays, goes, generation, skipped, .. } = *row;
-    // The index no longer has what a past compaction removed from it.
-    if at <= compacted && goes == 0 {
-        return key_history(row, compacted);
-    }
     let gone = if goes == 0 { said!("no revisions") } else { revisions(goes) };
     let outcome = match stays {
         Some(_) if row.keeps_tombstone => {
@@ -108,30 +85,6 @@ pub(crate) fn fate(row: &KeyHistory, at: i64, compacted: i64) -> String {
         ),
     };
     sentences(&[outcome, walk])
-}
-
-/// Describes the revisions of the key in the [`SLOT`] while no compaction is previewed.
-fn key_history(row: &KeyHistory, compacted: i64) -> String {
-    let held = match row.changes.len() as u64 {
-        0 => said!("{SLOT}: its revisions are earlier than these columns."),
-        held => said!("{SLOT}: {} shown.", revisions(held)),
-    };
-    let generations = row.generations;
-    let lives = (generations > 1).then(|| said!("The key has {generations} generations."));
-    let history = if compacted == 0 {
-        said!("Nothing is compacted, so every revision can be read.")
-    } else {
-        said!("The history is compacted to revision {compacted}.")
-    };
-    sentences(&[held, lives.unwrap_or_default(), history])
-}
-
-/// Labels the handle that selects the revision of a compaction.
-pub(crate) fn handle(at: i64, compacted: i64) -> String {
-    match at.cmp(&compacted) {
-        Ordering::Greater => said!("preview: compact {at}"),
-        Ordering::Equal | Ordering::Less => CUT.to_string(),
-    }
 }
 
 /// Explains the revisions of a store, which is compacted up to `floor`.
@@ -280,15 +233,9 @@ mod tests {
     }
 
     #[test]
-    fn a_key_whose_revisions_are_out_of_sight_still_has_them() {
-        let unseen = fate(&KeyHistory::default(), 0, 0);
-        assert!(unseen.contains(": its revisions are earlier"), "{unseen}");
-    }
-
-    #[test]
     fn a_key_says_what_a_compaction_removes_and_how_it_finds_that() {
         let row = KeyHistory { goes: 3, generation: 1, skipped: 1, ..KeyHistory::default() };
-        let kept = fate(&KeyHistory { stays: Some(8), ..row.clone() }, 9, 0);
+        let kept = fate(&KeyHistory { stays: Some(8), ..row.clone() }, 9);
         assert!(
             kept.contains("removes 3 revisions and keeps revision 8, which a read at 9"),
             "{kept}"
@@ -296,15 +243,12 @@ mod tests {
         assert!(
             kept.contains("`generations[1]`") && kept.ends_with("skips 1 revision and stops at 8.")
         );
-        let deleted =
-            fate(&KeyHistory { stays: Some(9), keeps_tombstone: true, ..row.clone() }, 9, 0);
+        let deleted = fate(&KeyHistory { stays: Some(9), keeps_tombstone: true, ..row.clone() }, 9);
         assert!(
             deleted.contains("keeps the tombstone") && !deleted.contains("a read"),
             "{deleted}"
         );
-        let done = fate(&KeyHistory { stays: Some(8), goes: 0, ..row.clone() }, 9, 9);
-        assert!(done.ends_with("compacted to revision 9.") && !done.contains("removes"), "{done}");
-        let absent = fate(&row, 9, 0);
+        let absent = fate(&row, 9);
         assert!(
             absent.contains("did not exist at 9") && absent.ends_with("returns -1."),
             "{absent}"

@@ -1,7 +1,7 @@
 //! Describes the key index: its size, and the revisions of the keys that changed last.
 
 use ::etcd::mvcc::key_index::KeyIndex;
-use ::etcd::mvcc::{Backend as _, Bucket, DiskBackend, Revision, Row, Store};
+use ::etcd::mvcc::{Backend, Bucket, DiskBackend, Revision, Row, Store};
 use files::report::excerpt;
 use sim::view::{IndexRow, IndexView, Tile, TileState};
 
@@ -30,7 +30,7 @@ pub(super) fn view(subject: &Subject<'_>, store: &Store<DiskBackend>, limit: u64
 }
 
 /// Returns the lease of a revision, or 0 for none. A tombstone has none.
-pub(super) fn lease(store: &Store<DiskBackend>, revision: Revision) -> i64 {
+pub(super) fn lease<B: Backend>(store: &Store<B>, revision: Revision) -> i64 {
     let bytes = store.backend().get(Bucket::Key, &revision.to_bytes());
     bytes.and_then(|bytes| Some(Row::read(&bytes)?.lease)).unwrap_or(0)
 }

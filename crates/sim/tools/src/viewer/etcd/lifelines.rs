@@ -4,23 +4,21 @@
 
 use bytes::Bytes;
 use etcd::mvcc::key_index::KeyIndex;
-use etcd::mvcc::{Backend as _, Bucket, CompactionState, DiskBackend, Store};
+use etcd::mvcc::{Backend, Bucket, CompactionState, DiskBackend, KeyRange, Store};
 use files::report::excerpt;
 use sim::view::{
-    ChangeView, CompactionPhase, CompactionView, IndexView, KeyHistory, KeyIndexView, Lifeline,
-    Query,
+    ChangeView, CompactionPhase, CompactionView, IndexView, KeyHistory, KeyIndexView, Label,
+    Lifeline, Query, StoreView,
 };
 
 use super::dropped_rows;
-use super::history::{Listed, row};
+use super::history::{CHANGES_MAX, Listed, row};
 use super::key_index::lease;
 use super::revisions::{committed, label, meta_number, number};
 use crate::viewer::readers::is_by_hand;
 
 /// The most keys on a page that have left the index.
 const REMOVED_MAX: usize = 2;
-/// The most revisions in a key's history.
-const CHANGES_MAX: usize = KeyIndexView::COLUMNS + 1;
 
 /// Returns the position of the last key that a person has written, or else of the first key.
 pub(super) fn default_key(index: &IndexView) -> u64 {
@@ -43,7 +41,6 @@ pub(super) fn view(
     let listed = Listed {
         at: query.cut.unwrap_or(0).min(revision).max(compacted),
         until: query.until.unwrap_or(i64::MAX).min(revision),
-        count: CHANGES_MAX,
         label: &|revision| label(revision, &|name| store.backend().get(Bucket::Key, name)),
     };
     let dropped = dropped_rows::stored(store, listed.until);
@@ -78,6 +75,36 @@ pub(super) fn view(
     }
 }
 
+/// Describes the keys that `keys` has from a range of a data directory, up to the revision `until`, with a compaction
+/// previewed at `cut`.
+pub fn history_view<B: Backend>(
+    store: &Store<B>,
+    range: &KeyRange,
+    keys: &StoreView,
+    (cut, until): (Option<i64>, Option<i64>),
+) -> KeyIndexView {
+    let listed = Listed {
+        at: cut.unwrap_or(0).min(keys.revision).max(keys.compact_revision),
+        until: until.unwrap_or(i64::MAX),
+        label: &|_| Some(Label::Other("put".to_owned())),
+    };
+    let first = usize::try_from(keys.first).unwrap_or(usize::MAX);
+    let shown = store.index().histories(range).skip(first).take(keys.keys.len());
+    let rows = shown.zip(keys.first..).map(|((key, index), position)| Lifeline {
+        position: Some(position),
+        ..indexed(store, key, index, &listed)
+    });
+    KeyIndexView {
+        rows: rows.collect(),
+        first: keys.first,
+        keys: keys.total,
+        revision: keys.revision,
+        compacted: keys.compact_revision,
+        at: listed.at,
+        ..KeyIndexView::default()
+    }
+}
+
 /// Lists the newest revisions that a page had before the last commit deleted their rows.
 fn vacated(store: &Store<DiskBackend>, until: i64, is_here: &dyn Fn(&&Bytes) -> bool) -> Vec<i64> {
     let before = dropped_rows::stored_before(store, until);
@@ -102,8 +129,8 @@ fn named(key: &[u8]) -> Lifeline {
     }
 }
 
-fn indexed(
-    store: &Store<DiskBackend>,
+fn indexed<B: Backend>(
+    store: &Store<B>,
     key: &[u8],
     index: &KeyIndex,
     listed: &Listed<'_>,

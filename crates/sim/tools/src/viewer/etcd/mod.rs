@@ -18,7 +18,7 @@ mod turns;
 mod wal;
 mod watches;
 
-pub use history::history_view;
+pub use lifelines::history_view;
 use outline::outline;
 pub use pages::tree_of_file;
 pub use store::{key_with_values, store_view};

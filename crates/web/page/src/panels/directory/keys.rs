@@ -2,20 +2,29 @@
 
 use std::rc::Rc;
 
-use sim_view::{HistoryView, KeyView, StoreView, Window};
+use sim_view::{KeyIndexView, KeyView, PagePick, Window};
 use yew::prelude::*;
 
 use crate::actions::Actions;
+use crate::actions::language::use_language;
 use crate::model::directory::{Directory, ROWS, ReadingEvent};
-use crate::panels::keys::{Asks, Revisions, how_many, rows, steps};
+use crate::model::inspected::Detail;
+use crate::model::lifelines::Axis;
+use crate::panels::keys::lifelines::{self, Controls};
+use crate::panels::keys::{how_many, rows};
 use crate::panels::scroll::Scroll;
 use crate::panels::server::explained;
+use crate::panels::size::use_size;
 use crate::panels::text::{ToHtml as _, counted, with_code};
 use crate::words;
 use web_protocol::reader::{Keys, Past, Question};
 
 use super::records::{field, number_field};
 use super::rewrite::to_repair;
+
+/// The width beside the columns of revisions, and the least width of a column, in pixels.
+const MARGIN: f64 = 116.0;
+const COLUMN: f64 = 54.0;
 
 pub(super) fn draw(actions: &Actions, directory: &Directory) -> Html {
     let keys = directory.keys.as_ref();
@@ -34,7 +43,7 @@ pub(super) fn draw(actions: &Actions, directory: &Directory) -> Html {
                 if let Some(why) = &keys.without_log {
                     { advice(&words::without_log(why)) }
                 }
-                { head(actions, directory, keys) }
+                { head(actions, keys) }
                 { table(actions, directory, keys) }
             } else if directory.keys_refused.is_none() {
                 <div class="empty">
@@ -45,7 +54,7 @@ pub(super) fn draw(actions: &Actions, directory: &Directory) -> Html {
     }
 }
 
-fn head(actions: &Actions, directory: &Directory, keys: &Keys) -> Html {
+fn head(actions: &Actions, keys: &Keys) -> Html {
     let store = &keys.store;
     let reader = actions.reader().clone();
     let ask = move |revision, prefix: &str| {
@@ -69,52 +78,12 @@ fn head(actions: &Actions, directory: &Directory, keys: &Keys) -> Html {
                 if store.compact_revision > 0 {
                     <span>{ words::compacted(store.compact_revision) }</span>
                 }
-                if let Some(history) = &store.history {
-                    { choice(actions, directory.has_numbers, history, keys) }
-                }
             </p>
             <div class="reading-bar">
                 { field(words::BEGINNING_WITH, prefix, "text", beginning) }
                 { number_field(words::AT_REVISION, keys.revision, at) }
             </div>
         </>
-    }
-}
-
-/// Draws the switch between the revision chart and revision numbers.
-fn choice(actions: &Actions, has_numbers: bool, history: &HistoryView, keys: &Keys) -> Html {
-    let reader = actions.reader().clone();
-    let choose = Callback::from(move |_| reader.dispatch(ReadingEvent::Numbers(!has_numbers)));
-    html! {
-        <span class="cutting">
-            if !has_numbers {
-                { steps(history, &asks(actions, keys)) }
-            }
-            <button
-                aria-pressed={has_numbers.to_string()}
-                title={words::AS_NUMBERS_TITLE.spoken()}
-                onclick={choose}
-            >
-                { words::AS_NUMBERS.html() }
-            </button>
-        </span>
-    }
-}
-
-/// Returns the chart's callbacks.
-fn asks(actions: &Actions, keys: &Keys) -> Asks {
-    let (reader, revision, prefix) = (actions.reader().clone(), keys.revision, keys.prefix.clone());
-    let (shown, past) = (Window { first: keys.first, rows: ROWS }, keys.past);
-    let ask = Callback::from(move |(Window { first, rows }, past)| {
-        reader.ask(Question::Keys { revision, prefix: prefix.clone(), first, rows, past });
-    });
-    Asks {
-        rows: ask.reform(move |window| (window, past)),
-        toggle: Callback::noop(),
-        cut: ask.reform(move |cut: Option<i64>| {
-            (shown, if cut.is_some() { Past { cut, ..past } } else { Past::default() })
-        }),
-        until: ask.reform(move |until| (shown, Past { until, ..past })),
     }
 }
 
@@ -126,35 +95,91 @@ fn table(actions: &Actions, directory: &Directory, keys: &Rc<Keys>) -> Html {
             </div>
         };
     }
-    let whole = |key: &KeyView| {
-        let whole = directory.whole_keys.get(&key.key);
-        let is_open = directory.open_keys.contains(&key.key);
-        whole.filter(|_| is_open).unwrap_or(key).clone()
+    let whole = |key: &KeyView| match directory.whole_keys.get(&key.key) {
+        Some(whole) if directory.open_keys.contains(&key.key) => whole.clone(),
+        _ => key.clone(),
     };
     let shown: Vec<KeyView> = keys.store.keys.iter().map(whole).collect();
-    let (asks, open) = (asks(actions, keys), directory.open_keys.clone());
-    let toggle = toggle(actions, directory, keys);
-    if keys.store.history.is_some() && !directory.has_numbers {
-        let store = Rc::new(StoreView { keys: shown, ..keys.store.clone() });
-        let said = words::explain_keys(store.compact_revision, store.revision);
-        return html! {
-            <>
-                <Revisions {store} {open} asks={Asks { toggle, ..asks }} />
-                <div class="reading-bar">{ explained(&said) }</div>
-            </>
-        };
-    }
+    let reader = actions.reader().clone();
+    let Keys { revision, first, past, .. } = **keys;
+    let prefix = keys.prefix.clone();
+    let ask = Callback::from(move |(Window { first, rows }, past)| {
+        reader.ask(Question::Keys { revision, prefix: prefix.clone(), first, rows, past });
+    });
     html! {
-        <Scroll
-            class="keys-list"
-            label={words::KEYS}
-            total={keys.store.total}
-            first={u64::from(keys.first)}
-            rows={shown.len()}
-            ask={asks.rows}
+        <>
+            <Scroll
+                class="keys-list"
+                label={words::KEYS}
+                total={keys.store.total}
+                first={u64::from(first)}
+                rows={shown.len()}
+                ask={ask.reform(move |window| (window, past))}
+            >
+                { rows(&shown, &directory.open_keys, &toggle(actions, directory, keys)) }
+            </Scroll>
+            if let Some(index) = &keys.store.history {
+                <History
+                    index={only(index, directory.last_key.as_ref())}
+                    {past}
+                    ask={ask.reform(move |past| (Window { first, rows: ROWS }, past))}
+                />
+            }
+        </>
+    }
+}
+
+/// Narrows the loaded keys to one: the given key, or else the first.
+fn only(loaded: &KeyIndexView, key: Option<&String>) -> KeyIndexView {
+    let row = loaded.rows.iter().find(|row| Some(&row.key) == key).or(loaded.rows.first());
+    let rows = row.into_iter().cloned().collect();
+    let &KeyIndexView { revision, compacted, at, .. } = loaded;
+    KeyIndexView { rows, revision, compacted, at, ..KeyIndexView::default() }
+}
+
+#[derive(Properties, PartialEq)]
+struct HistoryProps {
+    index: KeyIndexView,
+    past: Past,
+    ask: Callback<Past>,
+}
+
+/// Draws the revisions of one key. A click on a revision previews a compaction there.
+#[component]
+fn History(&HistoryProps { ref index, past, ref ask }: &HistoryProps) -> Html {
+    use_language();
+    let root = use_node_ref();
+    let (width, _) = use_size(&root);
+    let room = (1..=12).take_while(|count| f64::from(*count) * COLUMN <= width - MARGIN).count();
+    let axis = Axis::of(&index.rows, &[], room);
+    let cut = ask.reform(move |cut: Option<i64>| Past { cut, until: cut.and(past.until) });
+    let controls = Controls {
+        selected: None,
+        select: cut.reform(|detail: Detail| match detail.page {
+            Some(PagePick::Revision(revision, _)) => Some(revision.cast_signed()),
+            _ => None,
+        }),
+        cut,
+        until: ask.reform(move |until| Past { until, ..past }),
+    };
+    html! {
+        <div
+            class={classes!("opened-box", "key-history", (room < 8).then_some("tight"))}
+            ref={root}
         >
-            { rows(&shown, None, &open, true, &toggle) }
-        </Scroll>
+            <div class="key-index">
+                <div class="heading">
+                    <code>{ index.rows.first().map(|row| &row.key) }</code>
+                    <span class="purpose">{ words::HISTORY_HINT.html() }</span>
+                    <span class="cutting">
+                        { lifelines::paging(&axis, past == Past::default(), &controls) }
+                    </span>
+                </div>
+                { lifelines::draw(index, &axis, &controls) }
+                <>{ lifelines::preview(index) }</>
+                { explained(&words::explain_keys(index.compacted, index.revision)) }
+            </div>
+        </div>
     }
 }
 

@@ -10,24 +10,27 @@ use sim_view::{
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
-use crate::actions::Actions;
-use crate::model::inspected::{Detail, Inspected, Panel};
+use crate::model::inspected::{Detail, Panel};
 use crate::model::lifelines::{Axis, Slot, Span};
-use crate::model::page::PageEvent;
-use crate::panels::text::{ToHtml as _, within};
+use crate::panels::text::{ToHtml as _, slotted};
 use crate::panels::tile::{hue, name_of, short_key, short_value};
 use crate::words::inside::{self, Unit};
 use crate::words::{self, key_index as text};
 
-pub(super) fn draw(
-    actions: &Actions,
-    index: &KeyIndexView,
-    axis: &Axis,
-    inspected: &Inspected,
-) -> Html {
-    let selected = inspected.page;
-    let rows =
-        index.rows.iter().map(|row| Key { actions, row, axis, at: index.at, selected }.draw());
+/// What the user can do in the picture.
+pub(crate) struct Controls {
+    /// The selected revision.
+    pub(crate) selected: Option<PagePick>,
+    /// Selects a revision of a key.
+    pub(crate) select: Callback<Detail>,
+    /// Previews a compaction at a revision, or returns to the newest revisions without a preview.
+    pub(crate) cut: Callback<Option<i64>>,
+    /// Shows the revisions up to this one.
+    pub(crate) until: Callback<Option<i64>>,
+}
+
+pub(crate) fn draw(index: &KeyIndexView, axis: &Axis, controls: &Controls) -> Html {
+    let rows = index.rows.iter().map(|row| Key { controls, row, axis, at: index.at }.draw());
     let covered = axis.covered(index.at) + usize::from(axis.has_older);
     // The column of the older revisions can have some on each side of the line.
     let has_line = index.at > 0 && (!axis.has_older || covered > 1);
@@ -40,7 +43,7 @@ pub(super) fn draw(
                 </div>
                 <div class="lifeline numbers">
                     <span>{ text::REVISION.html() }</span>
-                    { numbers(actions, index, axis) }
+                    { numbers(index, axis, &controls.cut) }
                 </div>
                 // Yew matches children from the end. If their number changed, a new input would end a drag.
                 <>
@@ -57,6 +60,48 @@ pub(super) fn draw(
             { legend(index, axis) }
         </>
     }
+}
+
+/// Draws the buttons that page to earlier revisions and back to the newest, unless all revisions have a column.
+pub(crate) fn paging(axis: &Axis, is_at_rest: bool, controls: &Controls) -> Html {
+    let earlier = match axis.revisions.first() {
+        Some(first) if axis.has_older => Some(first - 1),
+        _ if is_at_rest => return Html::default(),
+        _ => None,
+    };
+    html! {
+        <>
+            <button
+                class="plain"
+                disabled={earlier.is_none()}
+                title={words::EARLIER.spoken()}
+                aria-label={words::EARLIER.spoken()}
+                onclick={controls.until.reform(move |_| earlier)}
+            >
+                { "◂" }
+            </button>
+            <button
+                class="plain"
+                title={words::LATEST.spoken()}
+                aria-label={words::LATEST.spoken()}
+                onclick={controls.cut.reform(|_| None)}
+            >
+                { "▸|" }
+            </button>
+        </>
+    }
+}
+
+/// Explains a previewed compaction by the key that loses the most.
+pub(crate) fn preview(index: &KeyIndexView) -> Option<Html> {
+    if index.at <= index.compacted {
+        return None;
+    }
+    let row = index.rows.iter().max_by_key(|row| row.history.goes)?;
+    let key = html! { <code>{ &row.key }</code> };
+    Some(
+        html! { <p class="explanation">{ slotted(&words::fate(&row.history, index.at), key) }</p> },
+    )
 }
 
 /// Draws something on each side of the line.
@@ -96,19 +141,20 @@ fn cursor(watch: &WatchCursor, index: &KeyIndexView, axis: &Axis) -> Html {
 /// Labels the line on the side that has more room.
 fn caption(index: &KeyIndexView, covered: usize, columns: usize) -> Html {
     if index.at == 0 {
-        return within("p", "explanation", words::CUT);
+        return html! { <p class="explanation">{ words::CUT.html() }</p> };
     }
     let mut sides = [Html::default(), Html::default()];
-    sides[usize::from(covered * 2 < columns)] = within("b", "", text::line(index));
+    sides[usize::from(covered * 2 < columns)] = html! { <b>{ text::line(index) }</b> };
     split(covered, columns, sides)
 }
 
-fn numbers(actions: &Actions, index: &KeyIndexView, axis: &Axis) -> Html {
+fn numbers(index: &KeyIndexView, axis: &Axis, cut: &Callback<Option<i64>>) -> Html {
     let revisions = axis.revisions.clone();
-    let (count, covered) = (revisions.len(), axis.covered(index.at));
-    let oninput = actions.dispatching(move |event: InputEvent| {
+    let count = revisions.len();
+    let covered = axis.covered(index.at);
+    let oninput = cut.reform(move |event: InputEvent| {
         let covered = event.target_unchecked_into::<HtmlInputElement>().value().parse::<usize>();
-        PageEvent::Cut(covered.ok().and_then(|count| revisions.get(count.checked_sub(1)?).copied()))
+        revisions.get(covered.ok()?.checked_sub(1)?).copied()
     });
     let number = |revision: &i64| {
         html! { <code class={(*revision == index.at).then_some("at")}>{ revision }</code> }
@@ -163,8 +209,8 @@ fn legend(index: &KeyIndexView, axis: &Axis) -> Html {
             if changes().any(is_gone) {
                 { entry("compacted", goes) }
             }
-            if let Some(kept) = kept.filter(|_| index.at > 0) {
-                { entry(hue(kept.color()), stays) }
+            if index.at > 0 {
+                { kept.map(|kept| entry(hue(kept.color()), stays)) }
             }
             if has_tombstone {
                 { entry("tombstone", tombstone.to_string()) }
@@ -178,12 +224,11 @@ fn is_gone(change: &ChangeView) -> bool {
 }
 
 struct Key<'a> {
-    actions: &'a Actions,
+    controls: &'a Controls,
     row: &'a Lifeline,
     axis: &'a Axis,
     /// The revision of the line.
     at: i64,
-    selected: Option<PagePick>,
 }
 
 impl Key<'_> {
@@ -238,12 +283,14 @@ impl Key<'_> {
         let is_hidden = |revision: &i64| Some(revision) < self.axis.revisions.first();
         let newest = self.row.history.changes.iter().rfind(|change| is_hidden(&change.revision));
         // Without a column of its own, the key's current revision is among these.
-        let current = newest.filter(|_| self.row.history.changes.last() == newest);
-        if let Some(only) = current.filter(|_| count == 1) {
-            return self.change(only, Some(inside::revision(only.revision.cast_unsigned())));
-        }
-        let counted = current
-            .map_or_else(|| inside::older(count), |_| inside::counted(Unit::Revisions, count));
+        let is_current = newest.is_some() && self.row.history.changes.last() == newest;
+        let counted = match newest {
+            Some(only) if is_current && count == 1 => {
+                return self.change(only, Some(inside::revision(only.revision.cast_unsigned())));
+            }
+            _ if is_current => inside::counted(Unit::Revisions, count),
+            _ => inside::older(count),
+        };
         html! {
             <p class={classes!("tile", "run", newest.is_some_and(is_gone).then_some("compacted"))}>
                 <i>{ counted }</i>
@@ -256,14 +303,15 @@ impl Key<'_> {
 
     /// `name` is for a revision whose column has no number.
     fn change(&self, change: &ChangeView, name: Option<String>) -> Html {
-        let (label, revision) =
-            (change.label.as_ref().filter(|_| !change.is_tombstone), change.revision);
+        let revision = change.revision;
+        let label = if change.is_tombstone { None } else { change.label.as_ref() };
         let look =
             if is_gone(change) { Some("compacted") } else { label.map(|it| hue(it.color())) };
         let value = match label {
             Some(Label::Put { value, .. }) => short_value(value),
-            _ if change.is_tombstone => text::DELETE.to_string(),
-            _ => "?".to_owned(),
+            Some(Label::Other(command)) => command.clone(),
+            None if change.is_tombstone => text::DELETE.to_string(),
+            None => "?".to_owned(),
         };
         let title = label.map_or_else(
             || words::revision(revision),
@@ -278,8 +326,8 @@ impl Key<'_> {
                 {title}
                 data-revision={revision.to_string()}
                 data-name={label.and_then(name_of)}
-                aria-pressed={(self.selected == page).to_string()}
-                onclick={self.actions.dispatching(move |_| PageEvent::OpenDetail(detail.clone()))}
+                aria-pressed={(self.controls.selected == page).to_string()}
+                onclick={self.controls.select.reform(move |_| detail.clone())}
             >
                 <code>{ value }</code>
                 if let Some(name) = name {

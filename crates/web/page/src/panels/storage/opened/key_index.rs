@@ -1,7 +1,5 @@
 //! The opened key index: the [`lifelines`] of a few keys, the queue of compactions, and the rows in the database.
 
-mod lifelines;
-
 use sim_view::{
     CompactionPhase, CompactionView, KeyIndexView, Revisions, StorageChange, StoreView, TileState,
 };
@@ -11,13 +9,14 @@ use crate::actions::Actions;
 use crate::model::inspected::{Detail, Inspected, Panel};
 use crate::model::lifelines::Axis;
 use crate::model::page::PageEvent;
-use crate::panels::keys::{how_many, paging, rows};
+use crate::panels::keys::lifelines::{self, Controls};
+use crate::panels::keys::{how_many, rows};
 use crate::panels::scroll::Scroll;
 use crate::panels::server::explained;
 use crate::panels::storage::canvas::{Canvas, nothing};
 use crate::panels::storage::sequence::Around;
 use crate::panels::storage::{Setting, database, legend, revisions};
-use crate::panels::text::{ToHtml as _, slotted, with_code, within};
+use crate::panels::text::{ToHtml as _, with_code};
 use crate::words::{self, inside, key_index as text};
 
 /// The width beside the columns in pixels, in a wide picture and in any other.
@@ -39,15 +38,24 @@ pub(super) fn draw(
     };
     let room = (1..=12).take_while(|count| f64::from(*count) * least <= width).count();
     // The columns of deleted rows stay for a moment, so that the others are seen to keep their places.
-    let compacted = index.filter(|_| canvas.has_changed(StorageChange::KeysCompacted));
-    let vacated = compacted.map_or(&[][..], |index| &index.vacated);
+    let vacated = match index {
+        Some(index) if canvas.has_changed(StorageChange::KeysCompacted) => &index.vacated[..],
+        _ => &[],
+    };
     let axis = Axis::of(index.map_or(&[], |index| &index.rows), vacated, room);
+    let controls = Controls {
+        selected: inspected.page,
+        select: actions.dispatching(PageEvent::OpenDetail),
+        cut: actions.dispatching(PageEvent::Cut),
+        until: actions.dispatching(PageEvent::Until),
+    };
+    let is_at_rest = inspected.until.or(inspected.cut).is_none();
     let picture = match index {
         None if state.index.is_none() => canvas.vacant(),
         // The worker sends the keys only after this box has asked for them.
         None => Html::default(),
         Some(index) if index.rows.is_empty() => nothing(words::NO_KEYS),
-        Some(index) => lifelines::draw(actions, index, &axis, inspected),
+        Some(index) => lifelines::draw(index, &axis, &controls),
     };
     html! {
         <>
@@ -58,10 +66,18 @@ pub(super) fn draw(
                             <code>{ text::NAME }</code>
                         </h3>
                         <span class="purpose">{ text::PURPOSE.html() }</span>
-                        { index.map(|index| pages(actions, index, &axis, inspected)) }
+                        if let Some(index) = index {
+                            <span class="cutting">
+                                { pages(actions, index) }
+                                { lifelines::paging(&axis, is_at_rest, &controls) }
+                            </span>
+                        }
                     </div>
                     { picture }
-                    <>{ super::revision(canvas, inspected) }{ index.and_then(preview) }</>
+                    <>
+                        { super::revision(canvas, inspected) }
+                        { index.and_then(lifelines::preview) }
+                    </>
                 </div>
                 // A preview has its explanation in place of the queue. The fragments keep the number of children
                 // constant, so that Yew keeps the input during a drag.
@@ -82,8 +98,8 @@ pub(super) fn draw(
     }
 }
 
-/// Draws the buttons that lead to other keys and to earlier revisions, if there are any.
-fn pages(actions: &Actions, index: &KeyIndexView, axis: &Axis, inspected: &Inspected) -> Html {
+/// Draws the buttons that lead to other keys, if there are any.
+fn pages(actions: &Actions, index: &KeyIndexView) -> Html {
     let keys = |word: phrase::Text, sign, position: Option<u64>| {
         let key = position.map(|position| (position, None));
         let onclick = actions.dispatching(move |_| {
@@ -102,28 +118,13 @@ fn pages(actions: &Actions, index: &KeyIndexView, axis: &Axis, inspected: &Inspe
         }
     };
     let next = Some(index.first + KeyIndexView::KEYS).filter(|next| *next < index.keys);
-    let earlier = axis.revisions.first().filter(|_| axis.has_older).map(|first| first - 1);
-    let (until, cut) = (actions.dispatching(PageEvent::Until), actions.dispatching(PageEvent::Cut));
     html! {
-        <span class="cutting">
-            if index.keys > KeyIndexView::KEYS {
-                <span>{ text::page(index) }</span>
-                { keys(text::PREVIOUS_KEYS, "▴", index.first.checked_sub(1)) }
-                { keys(text::NEXT_KEYS, "▾", next) }
-            }
-            if earlier.is_some() || inspected.until.or(inspected.cut).is_some() {
-                { paging(earlier, &until, &cut) }
-            }
-        </span>
+        if index.keys > KeyIndexView::KEYS {
+            <span>{ text::page(index) }</span>
+            { keys(text::PREVIOUS_KEYS, "▴", index.first.checked_sub(1)) }
+            { keys(text::NEXT_KEYS, "▾", next) }
+        }
     }
-}
-
-/// Explains a previewed compaction by the key that loses the most.
-fn preview(index: &KeyIndexView) -> Option<Html> {
-    let row = index.rows.iter().max_by_key(|row| row.history.goes)?;
-    let fate = || words::fate(&row.history, index.at, index.compacted);
-    (index.at > index.compacted)
-        .then(|| within("p", "explanation", slotted(&fate(), within("code", "", &row.key))))
 }
 
 fn queue(job: Option<&CompactionView>) -> Html {
@@ -217,7 +218,7 @@ fn all_keys(actions: &Actions, store: &StoreView, inspected: &Inspected) -> Html
                 rows={store.keys.len()}
                 ask={actions.dispatching(PageEvent::Scroll)}
             >
-                { rows(&store.keys, None, &inspected.open_keys, true, &toggle) }
+                { rows(&store.keys, &inspected.open_keys, &toggle) }
             </Scroll>
         </details>
     }
