@@ -162,6 +162,8 @@ pub struct ActionView {
     pub number: u32,
     /// Whether the step comes from the scenario, and not from what the user has just done.
     pub is_replayed: bool,
+    /// Whether its purpose is a power cut.
+    pub is_crash: bool,
     /// Counts the times that the user has gone to a stage.
     pub visits: u32,
     /// The scenario line that ran last.

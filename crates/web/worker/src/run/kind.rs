@@ -212,8 +212,8 @@ impl Run {
 
     /// Queues a command for the live cluster. Returns false if the run is not following one.
     pub(crate) fn forwards(&mut self, id: RequestId, line: &str) -> bool {
-        let RunKind::Live(live) = &mut self.kind else { return false };
-        live.send(id, line);
+        let RunKind::Live(mirror) = &mut self.kind else { return false };
+        mirror.send(id, line);
         true
     }
 }

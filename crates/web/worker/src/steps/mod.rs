@@ -299,15 +299,16 @@ impl StepList {
         if idle.undone.is_some() || is_over && world.leader() != preview.leader {
             return idle;
         }
-        let purpose = &preview.steps[purpose_of(&preview.steps).unwrap_or(0)].line;
+        let purpose = &preview.steps[purpose_of(&preview.steps).unwrap_or(0)];
         let remedies = idle.remedies.iter().copied();
         ActionView {
             is_replayed: own_line.is_none(),
-            line: own_line.as_ref().unwrap_or(purpose).clone(),
+            line: own_line.as_ref().unwrap_or(&purpose.line).clone(),
+            is_crash: matches!(purpose.action, Action::Fault(Fault::Crash(_))),
             names: preview.stages.iter().map(|stage| stage.view.name.words().into()).collect(),
             stage: self.shown_stage(player).map(|(at, stage)| (at, stage.view.clone())),
             is_over,
-            can_test: is_local && is_offered(purpose, world),
+            can_test: is_local && is_offered(&purpose.line, world),
             remedies: remedies.filter(|(node, _)| !will_restart(preview, world, *node)).collect(),
             ..idle
         }

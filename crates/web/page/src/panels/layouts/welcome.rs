@@ -2,7 +2,7 @@
 
 use gloo::timers::callback::Timeout;
 use phrase::Text;
-use sim_view::{Ending, Node, StageName};
+use sim_view::{Ending, Node};
 use yew::prelude::*;
 
 use crate::actions::table::{Action, Possible};
@@ -78,6 +78,7 @@ fn lab(actions: &Actions, page: &Page, scene: &ViewModel, motion: &SharedMotion)
     let (down, has_quorum) =
         (stopped.first().map(|(node, _)| *node), 2 * stopped.len() < scene.nodes.len());
     let crash = if down.is_some() { words::CRASH_ANOTHER } else { words::CRASH_LEADER };
+    let pause = if is_playing { words::PAUSE } else { words::PLAY };
     html! {
         <>
             <FirstWrite
@@ -103,7 +104,7 @@ fn lab(actions: &Actions, page: &Page, scene: &ViewModel, motion: &SharedMotion)
                 >
                     { words::WRITE_KEY.spoken() }
                 </button>
-                { action_button(actions, Possible::on(page), Action::Play, "big plain pause", if is_playing { words::PAUSE } else { words::PLAY }) }
+                { action_button(actions, Possible::on(page), Action::Play, "big plain pause", pause) }
             </footer>
         </>
     }
@@ -129,16 +130,12 @@ fn caption(scene: &ViewModel, is_untouched: bool) -> Html {
     let action = &scene.action;
     let is_written =
         scene.trail.as_ref().is_some_and(|trail| trail.ending() == Some(Ending::Acknowledged));
-    // A leader's crash ends with the election, or with the fate of a write that it has interrupted.
-    let has_failed_over = action.stage.as_ref().is_some_and(|(_, stage)| {
-        stage.needs_cluster || matches!(stage.name, StageName::Committed | StageName::WriteLost)
-    });
     match (&action.stage, scene.leader) {
         _ if action.is_over && is_untouched && is_written => words::AFTER_WRITE.into(),
-        (Some((_, stage)), Some(_)) if action.is_over && !has_failed_over => {
+        (Some((_, stage)), Some(_)) if action.is_over && !action.is_crash => {
             html! { <>{ sentence(stage) }{ " " }{ words::AFTER_RESTART }</> }
         }
-        (_, Some(leader)) if action.is_over && has_failed_over && is_written => {
+        (_, Some(leader)) if action.is_over && action.is_crash && is_written => {
             words::survived(leader).into()
         }
         (Some((_, stage)), _) => sentence(stage),
