@@ -65,7 +65,7 @@ pub enum Question {
         first: u32,
         /// The number of rows, at most [`ROWS_MAX`].
         rows: u32,
-        /// The settings of the revision chart.
+        /// The settings of the picture of a key's revisions.
         past: Past,
     },
     /// One key with its full values.
@@ -371,12 +371,12 @@ pub struct Repaired {
     pub diagnosis: Diagnosis,
 }
 
-/// The settings of the revision chart.
+/// The settings of the picture of a key's revisions.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Past {
     /// The revision of the previewed compaction. `None` shows the last actual compaction.
     pub cut: Option<i64>,
-    /// The last revision in the chart. `None` selects the newest.
+    /// The last revision in the picture. `None` selects the newest.
     pub until: Option<i64>,
 }
 
@@ -393,7 +393,7 @@ pub struct Keys {
     pub without_log: Option<Phrase>,
     /// The keys. At the latest revision, they include their history.
     pub store: StoreView,
-    /// The chart settings that were requested.
+    /// The picture's settings that were requested.
     pub past: Past,
     /// The latest available revision.
     pub last_revision: i64,

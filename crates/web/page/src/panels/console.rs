@@ -375,12 +375,10 @@ fn offers(actions: &Actions, props: &PromptProps) -> Html {
         return html! {};
     }
     let offers = completion::offers(draft, &props.verbs, &props.servers, &props.keys);
-    html! {
-        <div class="offers">
-            { for offers.into_iter().map(|offer| {
-                let completed = completion::complete(draft, &offer);
-                html! { <button class="plain" tabindex="-1" onclick={actions.dispatching(move |_| PageEvent::Type(completed.clone()))}>{ offer }</button> }
-            }) }
-        </div>
-    }
+    let offers = offers.into_iter().map(|offer| {
+        let completed = completion::complete(draft, &offer);
+        let onclick = actions.dispatching(move |_| PageEvent::Type(completed.clone()));
+        html! { <button class="plain" tabindex="-1" {onclick}>{ offer }</button> }
+    });
+    html! { <div class="offers">{ for offers }</div> }
 }

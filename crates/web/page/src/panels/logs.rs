@@ -121,10 +121,13 @@ impl Cluster {
         let row = |row @ (node, part, log): &Row| {
             let twin = twin.and_then(|twin| twin.log(Some(*node)));
             let label = words::log_outline(log);
+            let class = classes!(
+                "logs-row",
+                self.cuts.contains(node).then_some("cut"),
+                part.is_gone().then_some("gone")
+            );
             html! {
-                <div
-                    class={classes!("logs-row", self.cuts.contains(node).then_some("cut"), part.is_gone().then_some("gone"))}
-                >
+                <div {class}>
                     <span
                         class={classes!(part.class(), (selected == Some(*node)).then_some("selected"))}
                         data-name={node.to_string()}
@@ -144,10 +147,15 @@ impl Cluster {
         let is_dense = widths.iter().filter(|(_, width)| *width != Width::Fold).count() > ROOMY;
         let has_counts = twin.is_none() && !is_dense && self.rows.len() > 1;
         let lines = self.rows.len() + usize::from(has_counts);
+        let class = classes!(
+            "logs-table",
+            (lines >= 5).then_some("tall"),
+            (lines >= 7).then_some("taller"),
+            is_dense.then_some("dense"),
+            (!self.figure.is_empty()).then_some("figure")
+        );
         html! {
-            <div
-                class={classes!("logs-table", (lines >= 5).then_some("tall"), (lines >= 7).then_some("taller"), is_dense.then_some("dense"), (!self.figure.is_empty()).then_some("figure"))}
-            >
+            <div {class}>
                 { head(&logs, &widths, self.uncounted()) }
                 { for self.rows.iter().map(row) }
                 if has_counts {

@@ -93,9 +93,14 @@ fn Controls(&Props { playing, speed, possible, has_undo }: &Props) -> Html {
         .chain(jumps);
     let button =
         |action: Action, class, word| action_button(&actions, possible, action, class, word);
+    let play = if playing {
+        button(Action::Play, "play", words::PAUSE)
+    } else {
+        button(Action::Play, "play strong", words::PLAY)
+    };
     html! {
         <>
-            { if playing { button(Action::Play, "play", words::PAUSE) } else { button(Action::Play, "play strong", words::PLAY) } }
+            { play }
             if has_undo {
                 { button(Action::Undo, "undo", words::play::UNDO) }
             }

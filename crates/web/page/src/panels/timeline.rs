@@ -40,6 +40,9 @@ pub(crate) fn track(actions: &Actions, props: &Shown) -> Html {
     let newest_ns = newest_ns.max(props.now_ns).max(end_ns);
     let now = share(props.now_ns, first_ns, newest_ns);
     let seconds = |ns: u64| (ns / 1_000_000_000).to_string();
+    let marks = drawn(&props.timeline.marks, first_ns, newest_ns)
+        .into_iter()
+        .map(|mark| draw(actions, mark, first_ns, newest_ns));
     html! {
         <div
             class="track"
@@ -58,7 +61,7 @@ pub(crate) fn track(actions: &Actions, props: &Shown) -> Html {
                 <rect class="rail" y="50%" width="100%" height="3" />
                 <rect class="been" y="50%" width={now.clone()} height="3" />
                 { for props.curve.windows(2).map(|pair| stretch(pair, first_ns, newest_ns)) }
-                { for drawn(&props.timeline.marks, first_ns, newest_ns).into_iter().map(|mark| draw(actions, mark, first_ns, newest_ns)) }
+                { for marks }
                 <g>
                     { for ahead.map(|(at_ns, line)| planned(*at_ns, line, share(*at_ns, first_ns, newest_ns))) }
                 </g>

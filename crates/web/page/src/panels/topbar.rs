@@ -148,13 +148,21 @@ fn of_story(
     props: &Props,
 ) -> (Vec<Html>, Vec<(Text, Callback<MouseEvent>)>) {
     let ((list, number), kind) = (&props.place, &props.kind);
+    let title = html! {
+        <h1>
+            if let Some(number) = number {
+                <span class="quiet wide">{ number }{ " " }</span>
+            }
+            { &props.title }
+        </h1>
+    };
     let start = vec![
         link(
             "back",
             list,
             if *list == Address::Course { words::TO_COURSE } else { words::TO_STORIES },
         ),
-        html! { <h1>if let Some(number) = number { <span class="quiet wide">{ number }{ " " }</span> }{ &props.title }</h1> },
+        title,
         if kind.is_fixed {
             within("span", "bug off", words::WITHOUT_THE_BUG)
         } else {

@@ -30,6 +30,11 @@ fn watch(engine: &EngineText, watcher: &WatcherView) -> Html {
     let ended = watcher.ended.as_ref().map(ToString::to_string);
     let state = words::watch_state(ended, watcher.connected, watcher.node);
     let skipped = watcher.latest.len().saturating_sub(LINES);
+    let events = watcher
+        .latest
+        .iter()
+        .skip(skipped)
+        .map(|event| html! { <pre>{ event.trim_end().replace('\n', "  ") }</pre> });
     html! {
         <li key={watcher.watcher}>
             <p>
@@ -38,7 +43,7 @@ fn watch(engine: &EngineText, watcher: &WatcherView) -> Html {
                 <span class={kind}>{ state }</span>
                 <span class="quiet">{ " · " }{ words::events(watcher.events) }</span>
             </p>
-            { for watcher.latest.iter().skip(skipped).map(|event| html! { <pre>{ event.trim_end().replace('\n', "  ") }</pre> }) }
+            { for events }
         </li>
     }
 }

@@ -16,12 +16,13 @@ use web_protocol::{BranchAct, BranchView, Command};
 
 /// Draws all branches of the run.
 pub(super) fn branches(timeline: &Timeline) -> Html {
+    let rows = timeline.branches.iter().map(|one| {
+        html! { <Branch key={one.id.0} branch={one.clone()} is_on={one.id == timeline.on} /> }
+    });
     html! {
         <>
             <p>{ words::BRANCHES_TEXT.html() }</p>
-            <ul class="branches">
-                { for timeline.branches.iter().map(|one| html! { <Branch key={one.id.0} branch={one.clone()} is_on={one.id == timeline.on} /> }) }
-            </ul>
+            <ul class="branches">{ for rows }</ul>
         </>
     }
 }

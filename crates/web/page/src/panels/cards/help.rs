@@ -10,20 +10,33 @@ use crate::panels::topbar::{manual, project};
 use crate::words::{self, EngineText};
 
 pub(super) fn help(engine: &EngineText) -> Html {
+    let links = manual("").chain(project()).enumerate().map(|(at, link)| {
+        html! {
+            <>
+                if at > 0 {
+                    { " · " }
+                }
+                { link }
+            </>
+        }
+    });
+    let keys = table::keys().map(|(caps, does)| {
+        let caps = caps.into_iter().map(|cap| html! { <kbd>{ cap }</kbd> });
+        html! {
+            <>
+                <dt>{ for caps }</dt>
+                <dd>{ does.html() }</dd>
+            </>
+        }
+    });
     html! {
         <>
             <p>{ words::about(engine) }</p>
-            <p>
-                { for manual("").chain(project()).enumerate().map(|(at, link)| html! { <>if at > 0 { { " · " } }{ link }</> }) }
-            </p>
+            <p>{ for links }</p>
             <div class="columns">
                 <div>
                     <h3>{ words::HELP_KEYS.html() }</h3>
-                    <dl>
-                        { for table::keys().map(|(caps, does)| html! {
-                        <><dt>{ for caps.into_iter().map(|cap| html! { <kbd>{ cap }</kbd> }) }</dt><dd>{ does.html() }</dd></>
-                    }) }
-                    </dl>
+                    <dl>{ for keys }</dl>
                 </div>
                 <div>{ shapes(engine) }</div>
             </div>
@@ -34,20 +47,41 @@ pub(super) fn help(engine: &EngineText) -> Html {
 }
 
 fn shapes(engine: &EngineText) -> Html {
+    let shapes = engine.shapes.iter().map(|(part, word)| {
+        html! {
+            <>
+                <dt>
+                    <svg viewBox="-12 -12 24 24" aria-hidden="true">
+                        <g class={classes!("node", part.class())}>
+                            <path class="glyph" d={role_path(*part, 8.0)} />
+                        </g>
+                    </svg>
+                </dt>
+                <dd>{ word.html() }</dd>
+            </>
+        }
+    });
+    let messages = engine.messages.iter().map(|(class, reply, letter, word)| {
+        html! {
+            <>
+                <dt>
+                    <svg viewBox="-15 -15 30 30" aria-hidden="true">
+                        <g class={classes!("msg", *class, reply.then_some("reply"))}>
+                            <path class="shape" d={message_path(class)} />
+                            <text>{ letter.to_string() }</text>
+                        </g>
+                    </svg>
+                </dt>
+                <dd>{ word.html() }</dd>
+            </>
+        }
+    });
     html! {
         <>
             <h3>{ words::HELP_SERVERS.html() }</h3>
-            <dl>
-                { for engine.shapes.iter().map(|(part, word)| html! {
-                <><dt><svg viewBox="-12 -12 24 24" aria-hidden="true"><g class={classes!("node", part.class())}><path class="glyph" d={role_path(*part, 8.0)} /></g></svg></dt><dd>{ word.html() }</dd></>
-            }) }
-            </dl>
+            <dl>{ for shapes }</dl>
             <h3 class="second">{ words::HELP_MESSAGES.html() }</h3>
-            <dl>
-                { for engine.messages.iter().map(|(class, reply, letter, word)| html! {
-                <><dt><svg viewBox="-15 -15 30 30" aria-hidden="true"><g class={classes!("msg", *class, reply.then_some("reply"))}><path class="shape" d={message_path(class)} /><text>{ letter.to_string() }</text></g></svg></dt><dd>{ word.html() }</dd></>
-            }) }
-            </dl>
+            <dl>{ for messages }</dl>
         </>
     }
 }

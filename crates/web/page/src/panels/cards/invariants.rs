@@ -153,6 +153,16 @@ fn violation(actions: &Actions, engine: &EngineText, violation: &Violation, time
             actions.go_to(event.saturating_sub(1));
         })
     };
+    let when = format!(
+        "{} · {} · {}",
+        time(violation.virtual_ns),
+        words::event(event),
+        words::list(&violation.nodes)
+    );
+    let records = violation.records.iter().map(|record| {
+        let at = place(actions, record.node, &record.file, record.offset);
+        html! { <p class="tag">{ slotted(&words::wrote(record.node, record.length), at) }</p> }
+    });
     html! {
         <li>
             <p>
@@ -165,15 +175,11 @@ fn violation(actions: &Actions, engine: &EngineText, violation: &Violation, time
                 }
             </p>
             <p class="fatal">{ violation.detail.html() }</p>
-            <p class="tag">
-                { format!("{} · {} · {}", time(violation.virtual_ns), words::event(event), words::list(&violation.nodes)) }
-            </p>
+            <p class="tag">{ when }</p>
             if let Some(involved) = words::evidence(engine, violation) {
                 <p class="tag">{ involved }</p>
             }
-            { for violation.records.iter().map(|record| html! {
-                <p class="tag">{ slotted(&words::wrote(record.node, record.length), place(actions, record.node, &record.file, record.offset)) }</p>
-            }) }
+            { for records }
             <div
                 class="choices"
             >

@@ -23,6 +23,7 @@ pub(super) fn Storage() -> Html {
     let ((sandbox, last), emptied) = (&*state, state.setter());
     let ents = sandbox.ents();
     let added = last.as_ref().map_or(0, |(_, call)| call.added);
+    let empty = Callback::from(move |_| emptied.set(Default::default()));
     html! {
         <>
             { within("p", "", with_code(words::SANDBOX_TEXT.spoken())) }
@@ -36,7 +37,7 @@ pub(super) fn Storage() -> Html {
                 </div>
                 <div class="methods">
                     { for words::METHODS.into_iter().map(|method| form(&state, method)) }
-                    { button("mono", Text::of(words::SANDBOX_NEW), Callback::from(move |_| emptied.set(Default::default()))) }
+                    { button("mono", Text::of(words::SANDBOX_NEW), empty) }
                 </div>
             </div>
             { source("@storage", DetailLevel::List) }

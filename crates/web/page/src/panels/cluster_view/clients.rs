@@ -77,6 +77,13 @@ fn card(view: &ClientView, area: Area, writes: &[WriteView]) -> Html {
         | Reply::Canceled => "reply bad",
     };
     let [left, top] = [-width / 2.0, -height / 2.0].map(px);
+    let reply_path = format!(
+        "M{left} {}h{}v{}q0 8-8 8h{}q-8 0-8-8z",
+        px(reply_y - line / 2.0),
+        px(width),
+        px(line - 8.0),
+        px(16.0 - width)
+    );
     html! {
         <g
             class="client-card"
@@ -106,9 +113,7 @@ fn card(view: &ClientView, area: Area, writes: &[WriteView]) -> Html {
                 }
             }
             <g {class}>
-                <path
-                    d={format!("M{left} {}h{}v{}q0 8-8 8h{}q-8 0-8-8z", px(reply_y - line / 2.0), px(width), px(line - 8.0), px(16.0 - width))}
-                />
+                <path d={reply_path} />
                 if let Reply::Read(Some(value)) = &view.reply {
                     { pill(&short_value(&value.text), value.color, (0.0, reply_y), FONT_MIN) }
                 } else {

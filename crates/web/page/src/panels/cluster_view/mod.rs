@@ -247,15 +247,24 @@ fn Servers(props: &ServersProps) -> Html {
     let (actions, engine) = (use_actions(), use_engine());
     let choose = actions.dispatching(PageEvent::Select);
     let mark = actions.dispatching(PageEvent::Mark);
-    html! {
-        <g role="listbox" aria-label={words::SERVERS.spoken()}>
-            { for props.nodes.iter().zip(&props.ring.places).map(|(view, place)| html! {
-                <ServerDisc width={props.ring.stage.width} key={view.node.0} place={*place} radius={props.ring.radius}
-                    detail={props.detail} has_term={props.has_terms} is_above={props.ring.is_above[view.node.index()]} standing={node::DiscState::of(engine, view, &props.annotations)} servers={props.nodes.len()}
-                    selected={props.selected == Some(view.node)}
-                    marked={props.marked.contains(&view.node)}
-                    choose={choose.clone()} mark={mark.clone()} />
-            }) }
-        </g>
-    }
+    let discs = props.nodes.iter().zip(&props.ring.places).map(|(view, place)| {
+        html! {
+            <ServerDisc
+                width={props.ring.stage.width}
+                key={view.node.0}
+                place={*place}
+                radius={props.ring.radius}
+                detail={props.detail}
+                has_term={props.has_terms}
+                is_above={props.ring.is_above[view.node.index()]}
+                standing={node::DiscState::of(engine, view, &props.annotations)}
+                servers={props.nodes.len()}
+                selected={props.selected == Some(view.node)}
+                marked={props.marked.contains(&view.node)}
+                choose={choose.clone()}
+                mark={mark.clone()}
+            />
+        }
+    });
+    html! { <g role="listbox" aria-label={words::SERVERS.spoken()}>{ for discs }</g> }
 }

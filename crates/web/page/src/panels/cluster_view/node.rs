@@ -92,9 +92,15 @@ pub(super) fn ServerDisc(props: &Props) -> Html {
     );
     let choose = props.choose.clone();
     let focus = Callback::from(move |_: FocusEvent| choose.emit(node));
+    let class = classes!(
+        "node",
+        part.class(),
+        props.standing.is_removed.then_some("removed"),
+        (props.radius < TINY).then_some("tiny")
+    );
     html! {
         <g
-            class={classes!("node", part.class(), props.standing.is_removed.then_some("removed"), (props.radius < TINY).then_some("tiny"))}
+            {class}
             role="option"
             data-name={name.clone()}
             id={format!("server-{node}")}

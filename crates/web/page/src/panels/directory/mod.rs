@@ -55,16 +55,27 @@ pub(crate) fn ReadingCard(props: &Props) -> Html {
             words::OPEN_CARD.to_string()
         }
     };
+    let inside = match &*props.reading {
+        Reading::Closed => html! {},
+        Reading::Choosing => waiting(&actions, words::OPEN_CARD, &choice(&actions)),
+        Reading::Opening(name) => waiting(
+            &actions,
+            words::OPENING_FILE,
+            &html! { <p role="status">{ format!("{name} …") }</p> },
+        ),
+        Reading::Refused(name, why) => {
+            waiting(&actions, words::OPEN_REFUSED, &refused(&actions, name, why))
+        }
+        Reading::Several(name, folders, members) => waiting(
+            &actions,
+            words::OPEN_SEVERAL,
+            &several(&actions, name, folders, members.as_ref()),
+        ),
+        Reading::Open(directory) => open(&actions, directory),
+    };
     html! {
         <section class="reading" ref={screen} aria-label={label} tabindex="-1">
-            { match &*props.reading {
-                Reading::Closed => html! {},
-                Reading::Choosing => waiting(&actions, words::OPEN_CARD, &choice(&actions)),
-                Reading::Opening(name) => waiting(&actions, words::OPENING_FILE, &html! { <p role="status">{ format!("{name} …") }</p> }),
-                Reading::Refused(name, why) => waiting(&actions, words::OPEN_REFUSED, &refused(&actions, name, why)),
-                Reading::Several(name, folders, members) => waiting(&actions, words::OPEN_SEVERAL, &several(&actions, name, folders, members.as_ref())),
-                Reading::Open(directory) => open(&actions, directory),
-            } }
+            { inside }
             { around("p", "privacy", vec![within("b", "", words::PRIVATE), within("span", "", words::PRIVATE_TEXT)]) }
         </section>
     }
@@ -274,6 +285,35 @@ fn open(actions: &Actions, directory: &Directory) -> Html {
         icon_button(Icon::Open, words::OPEN_ANOTHER, choose),
         close(actions),
     ];
+    let tab = match directory.look {
+        Look::Overview => overview::draw(actions, directory, decoded(Tab::Overview)),
+        Look::Objects => decoded(Tab::Objects),
+        Look::Compare => decoded(Tab::Compare),
+        Look::Records => {
+            html! {
+                <records::RecordList
+                    total={directory.description.records}
+                    window={directory.records.clone()}
+                    record={directory.record.clone()}
+                    server={directory.description.server}
+                />
+            }
+        }
+        Look::Keys if directory.description.server == Server::Zookeeper => {
+            nodes::draw(actions, directory)
+        }
+        Look::Keys => keys::draw(actions, directory),
+        Look::Export => rewrite::export(directory),
+        Look::Pages => {
+            html! {
+                <pages::PieceList
+                    files={directory.description.files.clone()}
+                    window={directory.pieces.clone()}
+                    piece={directory.piece.clone()}
+                />
+            }
+        }
+    };
     html! {
         <>
             { around("div", "reading-head", head) }
@@ -288,16 +328,7 @@ fn open(actions: &Actions, directory: &Directory) -> Html {
                 tabindex="0"
                 aria-label={look_word(directory.look, directory.description.server).spoken()}
             >
-                { match directory.look {
-                    Look::Overview => overview::draw(actions, directory, decoded(Tab::Overview)),
-                    Look::Objects => decoded(Tab::Objects),
-                    Look::Compare => decoded(Tab::Compare),
-                    Look::Records => html! { <records::RecordList total={directory.description.records} window={directory.records.clone()} record={directory.record.clone()} server={directory.description.server} /> },
-                    Look::Keys if directory.description.server == Server::Zookeeper => nodes::draw(actions, directory),
-                    Look::Keys => keys::draw(actions, directory),
-                    Look::Export => rewrite::export(directory),
-                    Look::Pages => html! { <pages::PieceList files={directory.description.files.clone()} window={directory.pieces.clone()} piece={directory.piece.clone()} /> },
-                } }
+                { tab }
             </div>
         </>
     }

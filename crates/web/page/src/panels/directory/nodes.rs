@@ -1,5 +1,6 @@
 //! The node tree of a ZooKeeper data directory, at the latest or an earlier transaction.
 
+use files::report::Fact;
 use sim_view::Window;
 use yew::prelude::*;
 
@@ -92,6 +93,14 @@ fn table(actions: &Actions, directory: &Directory, nodes: &Nodes) -> Html {
 fn row(node: &NodeRow, is_open: bool, toggle: &Callback<String>) -> Html {
     let path = node.path.clone();
     let click = toggle.reform(move |_: MouseEvent| path.clone());
+    let fact = |(name, value): &Fact| {
+        html! {
+            <div>
+                <dt>{ name.html() }</dt>
+                <dd>{ value.html() }</dd>
+            </div>
+        }
+    };
     html! {
         <>
             <tr class={is_open.then_some("whole")}>
@@ -113,9 +122,7 @@ fn row(node: &NodeRow, is_open: bool, toggle: &Callback<String>) -> Html {
             if is_open {
                 <tr class="past">
                     <td colspan="5">
-                        <dl class="stat">
-                            { for node.stat.iter().map(|(name, value)| html! { <div><dt>{ name.html() }</dt><dd>{ value.html() }</dd></div> }) }
-                        </dl>
+                        <dl class="stat">{ for node.stat.iter().map(fact) }</dl>
                     </td>
                 </tr>
             }

@@ -87,6 +87,24 @@ pub(super) fn PieceList(props: &Props) -> Html {
     };
     let chosen = props.piece.as_ref().map(|piece| piece.0);
     let stop = stop(window.first, window.rows.len(), chosen);
+    let head = columns(&[
+        ("", words::OFFSET),
+        ("", words::KIND),
+        ("number", words::SIZE),
+        ("", words::HOLDS),
+    ]);
+    let rows = window.rows.iter().zip(window.first..).map(|(row, number)| {
+        html! {
+            <Row
+                key={number}
+                {number}
+                piece={row.clone()}
+                picked={chosen == Some(number)}
+                is_stop={number == stop}
+                pick={pick.clone()}
+            />
+        }
+    });
     html! {
         <>
             <div class="reading-bar">
@@ -114,12 +132,8 @@ pub(super) fn PieceList(props: &Props) -> Html {
                     onkeydown={|event: KeyboardEvent| go_along(&event)}
                 >
                     <table class="wal-table pieces">
-                        { columns(&[("", words::OFFSET), ("", words::KIND), ("number", words::SIZE), ("", words::HOLDS)]) }
-                        <tbody>
-                            { for window.rows.iter().zip(window.first..).map(|(row, number)| html! {
-                            <Row key={number} {number} piece={row.clone()} picked={chosen == Some(number)} is_stop={number == stop} pick={pick.clone()} />
-                        }) }
-                        </tbody>
+                        { head }
+                        <tbody>{ for rows }</tbody>
                     </table>
                 </Scroll>
                 if let Some(piece) = &props.piece {

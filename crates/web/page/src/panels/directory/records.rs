@@ -67,14 +67,43 @@ pub(super) fn RecordList(props: &Props) -> Html {
     };
     let chosen = props.record.as_ref().map(|record| record.0);
     let stop = stop(window.first, window.rows.len(), chosen);
+    let go_to = match props.server {
+        Server::Etcd => {
+            number_field(words::GO_TO_INDEX, 0, move |index| reader.ask(Question::Index { index }))
+        }
+        Server::Zookeeper => {
+            transaction_field(words::GO_TO_TRANSACTION, String::new(), move |index| {
+                reader.ask(Question::Index { index })
+            })
+        }
+    };
+    let head = columns(&[
+        ("", words::OFFSET),
+        ("", words::KIND),
+        ("number", engine(props.server).number_name),
+        ("", words::CRC),
+        ("", words::SAYS),
+    ]);
+    let rows = window.rows.iter().zip(window.first..).enumerate().map(|(n, (row, number))| {
+        html! {
+            <key={number}>
+                { segment_head(window, n) }
+                <Row
+                    {number}
+                    piece={row.piece.clone()}
+                    log={(engine(props.server).record(row), row.crc_ok)}
+                    picked={chosen == Some(number)}
+                    is_stop={number == stop}
+                    pick={pick.clone()}
+                />
+            </>
+        }
+    });
     html! {
         <>
             <div class="reading-bar">
                 <span>{ words::records(window.total) }</span>
-                { match props.server {
-                    Server::Etcd => number_field(words::GO_TO_INDEX, 0, move |index| reader.ask(Question::Index { index })),
-                    Server::Zookeeper => transaction_field(words::GO_TO_TRANSACTION, String::new(), move |index| reader.ask(Question::Index { index })),
-                } }
+                { go_to }
             </div>
             <Files
                 view={Rc::new(directory_files::log(window, props.record.as_deref()))}
@@ -93,15 +122,8 @@ pub(super) fn RecordList(props: &Props) -> Html {
                     onkeydown={|event: KeyboardEvent| go_along(&event)}
                 >
                     <table class="wal-table">
-                        { columns(&[("", words::OFFSET), ("", words::KIND), ("number", engine(props.server).number_name), ("", words::CRC), ("", words::SAYS)]) }
-                        <tbody>
-                            { for window.rows.iter().zip(window.first..).enumerate().map(|(n, (row, number))| html! {
-                            <key={number}>
-                                { segment_head(window, n) }
-                                <Row {number} piece={row.piece.clone()} log={(engine(props.server).record(row), row.crc_ok)} picked={chosen == Some(number)} is_stop={number == stop} pick={pick.clone()} />
-                            </>
-                        }) }
-                        </tbody>
+                        { head }
+                        <tbody>{ for rows }</tbody>
                     </table>
                 </Scroll>
                 if let Some(record) = &props.record {

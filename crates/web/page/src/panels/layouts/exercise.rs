@@ -54,7 +54,10 @@ pub(super) fn exercise(
                 <div aria-live="polite">{ alert(attempt) }</div>
                 { buttons(actions, page, attempt, ended) }
             </section>
-            { around("section", "worlds play practice", vec![left, around("div", "score", vec![goals(attempt), hint, picture])]) }
+            <section class="worlds play practice">
+                { left }
+                <div class="score">{ goals(attempt) }{ hint }{ picture }</div>
+            </section>
         </>
     }
 }

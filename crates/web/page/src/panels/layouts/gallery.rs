@@ -11,7 +11,7 @@ use crate::model::card::Card;
 use crate::model::page::PageEvent;
 use crate::model::scenarios::{Listing, Scenario, featured};
 use crate::panels::glyph::drawn;
-use crate::panels::text::{around, link, within};
+use crate::panels::text::{ToHtml as _, around, link, within};
 use crate::words::{self, EngineText};
 
 #[derive(Properties, PartialEq)]
@@ -59,7 +59,13 @@ pub(super) fn Gallery(props: &Props) -> Html {
                     {oninput}
                 />
             </div>
-            { if all.is_empty() { within("p", "quiet", words::SCENARIOS_WAIT) } else if is_list { list(&actions, all, &wanted) } else { cards(all) } }
+            if all.is_empty() {
+                <p class="quiet">{ words::SCENARIOS_WAIT.html() }</p>
+            } else if is_list {
+                { list(&actions, all, &wanted) }
+            } else {
+                { cards(all) }
+            }
         </div>
     }
 }

@@ -59,14 +59,22 @@ pub(crate) fn Say(Props { chart }: &Props) -> Html {
             </button>
         }
     };
+    let previous = mover(
+        Action::PreviousStage,
+        "previous",
+        chart.previous_ns(),
+        over_time::PREVIOUS_MARK,
+        words::steps::PREVIOUS,
+    );
+    let open = |panel| actions.clicking(move |actions| super::lane::open(actions, panel));
     html! {
         <section class="play-stages of-sizes">
             <p class="sentence" aria-live="polite">{ starred(&over_time::sentence(chart)) }</p>
             <div class="moves">
-                { mover(Action::PreviousStage, "previous", chart.previous_ns(), over_time::PREVIOUS_MARK, words::steps::PREVIOUS) }
+                { previous }
                 { mover(Action::NextStage, "onward", chart.next_ns(), over_time::NEXT_MARK, words::NEXT) }
                 if let Some(panel) = panel {
-                    { button("further", over_time::INSIDE, actions.clicking(move |actions| super::lane::open(actions, panel))) }
+                    { button("further", over_time::INSIDE, open(panel)) }
                 } else if has_rest && !view.is_growing {
                     { button("further strong", over_time::TO_END, actions.sending(Command::RunToEnd)) }
                 }

@@ -127,6 +127,11 @@ pub(crate) fn Grid(Props { test, servers, selected, is_story }: &Props) -> Html 
             </>
         }
     };
+    let leave = if *is_story {
+        watch(&actions, test)
+    } else {
+        button("", words::CLOSE, actions.sending(Command::CrashTest(CrashTestAct::Close)))
+    };
     html! {
         <section
             class="crash-test"
@@ -140,7 +145,7 @@ pub(crate) fn Grid(Props { test, servers, selected, is_story }: &Props) -> Html 
                     <code title={grid.action.clone()}>{ &grid.action }</code>
                 </h2>
                 { victims(&actions, grid, servers) }
-                { if *is_story { watch(&actions, test) } else { button("", words::CLOSE, actions.sending(Command::CrashTest(CrashTestAct::Close))) } }
+                { leave }
             </header>
             <div class="rows">
                 <table>

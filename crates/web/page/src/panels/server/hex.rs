@@ -134,7 +134,9 @@ pub(crate) fn Bytes(props: &BytesProps) -> Html {
         >
             { for cells.chunks(LINE).enumerate().map(|(n, line)| html! {
                 <div class="hex-row">
-                    if line.iter().any(|cell| cell.starts_sector) { <span class="boundary">{ words::SECTOR_BOUNDARY.html() }</span> }
+                    if line.iter().any(|cell| cell.starts_sector) {
+                        <span class="boundary">{ words::SECTOR_BOUNDARY.html() }</span>
+                    }
                     <span class="at">{ props.from + (n * LINE) as u64 }</span>
                     <span class="bytes">
                         { for line.iter().map(|cell| cell.draw(cell.byte.map_or("••".into(), digits), props)) }

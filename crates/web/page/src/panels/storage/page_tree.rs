@@ -149,6 +149,11 @@ impl Drawing<'_> {
 
     fn page(&self, page: &TreePage, is_alone: bool) -> Html {
         let (name, has_rows) = (words::contents(page), page.rows > 0);
+        let copy = if page.is_replaced && !self.is_small && !self.canvas.props.is_loaded {
+            is_copied(page, &self.tree.copies)
+        } else {
+            None
+        };
         let contents = html! {
             <>
                 if !self.is_small || is_alone || !has_rows {
@@ -160,7 +165,7 @@ impl Drawing<'_> {
                 if let Some(row) = page.writes.last().filter(|_| !self.is_small) {
                     { code(&row.label) }
                 }
-                if let Some(is_copied) = is_copied(page, &self.tree.copies).filter(|_| page.is_replaced && !self.is_small && !self.canvas.props.is_loaded) {
+                if let Some(is_copied) = copy {
                     <em>{ (if is_copied { words::COPIED } else { words::EMPTIED }).html() }</em>
                 }
             </>

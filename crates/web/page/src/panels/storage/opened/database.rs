@@ -76,9 +76,19 @@ pub(super) fn legend(state: &Revisions, tree: &PageTree) -> Html {
         [Mark::Durable, Mark::Free, Mark::Changed, Mark::Unsynced, Mark::Lost, Mark::Damaged]
             .into_iter()
             .filter(is_used);
+    let marks = marks.map(|mark| {
+        html! {
+            <span>
+                <svg aria-hidden="true">
+                    <rect class={look(mark)} width="100%" height="100%" />
+                </svg>
+                { disk::mark(mark).html() }
+            </span>
+        }
+    });
     html! {
         <div class="legend">
-            { for marks.map(|mark| html! { <span><svg aria-hidden="true"><rect class={look(mark)} width="100%" height="100%" /></svg>{ disk::mark(mark).html() }</span> }) }
+            { for marks }
             <span>{ disk::page_size(&tree.file) }</span>
             { explained(&disk::DATABASE_EXPLAINED) }
         </div>

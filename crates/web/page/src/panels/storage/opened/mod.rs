@@ -132,12 +132,15 @@ fn revision(canvas: &Canvas<'_>, inspected: &Inspected) -> Option<Html> {
     let compacted = state.opened_index.as_ref().map_or(saved, |it| it.compacted.cast_unsigned());
     let row = super::database::detail(PagePick::Revision(revision, sub));
     let link = |word, detail| canvas.opening(detail).map(|onclick| button("link", word, onclick));
+    let record = entry.and_then(|(index, _)| {
+        link(disk::SHOW_RECORD, Detail { entry: Some(index), ..Detail::of(Panel::Wal) })
+    });
     Some(html! {
         <p class="revision-buttons">
             <b>{ inside::revision(revision) }</b>
             { button("", disk::READ_AT, actions.starting(Task::ReadRevision(node, revision))) }
             { button("", disk::COMPACT_TO, buttons::playing(actions, format!("on {node} compact {revision}"))) }
-            { entry.and_then(|(index, _)| link(disk::SHOW_RECORD, Detail { entry: Some(index), ..Detail::of(Panel::Wal) })) }
+            { record }
             if inspected.tab == Panel::Keys {
                 { link(disk::SHOW_ROW, row) }
             }

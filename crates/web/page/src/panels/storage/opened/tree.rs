@@ -30,6 +30,10 @@ pub(super) fn draw(
         .map(|(parent, _)| if parent.is_empty() { "/" } else { parent });
     let pointed = key.filter(|key| tree.nodes.iter().any(|node| node.path == *key)).or(parent);
     let toggle = actions.dispatching(PageEvent::ToggleKey);
+    let rows = tree
+        .nodes
+        .iter()
+        .map(|node| row(node, writes, open.contains(&node.path), pointed, &toggle));
     html! {
         <>
             <p class="keys-head">
@@ -47,9 +51,7 @@ pub(super) fn draw(
             >
                 <table class="keys-table tree">
                     { columns(&words::NODE_COLUMNS) }
-                    <tbody>
-                        { for tree.nodes.iter().map(|node| row(node, writes, open.contains(&node.path), pointed, &toggle)) }
-                    </tbody>
+                    <tbody>{ for rows }</tbody>
                 </table>
             </Scroll>
             { explained(&words::TREE_EXPLAINED) }
@@ -74,6 +76,9 @@ fn row(
         write.entry.is_some_and(|(zxid, _)| zxid == node.mzxid)
             && write.label.key() == Some(&node.path)
     });
+    let ends = ends
+        .or_else(|| node.ends.as_ref().map(ToString::to_string))
+        .map(|ends| html! { <span class="lease">{ ends }</span> });
     html! {
         <>
             <tr
@@ -92,7 +97,7 @@ fn row(
                             { if name.is_empty() { "/" } else { name } }
                         </button>
                     </div>
-                    { for ends.or_else(|| node.ends.as_ref().map(ToString::to_string)).map(|ends| html! { <span class="lease">{ ends }</span> }) }
+                    { for ends }
                 </td>
                 <td class="value" title={data.clone()}>
                     <div class={write.map(|write| hue(write.color))}>{ data }</div>
@@ -124,12 +129,18 @@ fn details(node: &ZnodeView) -> Html {
         ("dataLength", node.bytes.to_string()),
         ("numChildren", node.children.to_string()),
     ];
+    let facts = facts.into_iter().map(|(name, value)| {
+        html! {
+            <div>
+                <dt>{ name }</dt>
+                <dd>{ value }</dd>
+            </div>
+        }
+    });
     html! {
         <tr class="past">
             <td colspan="5">
-                <dl class="stat">
-                    { for facts.into_iter().map(|(name, value)| html! { <div><dt>{ name }</dt><dd>{ value }</dd></div> }) }
-                </dl>
+                <dl class="stat">{ for facts }</dl>
             </td>
         </tr>
     }
