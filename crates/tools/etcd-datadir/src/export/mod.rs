@@ -28,7 +28,7 @@ use crate::read::leaves::{has_detached_rows, has_uncounted_rows};
 use crate::read::masking::masked_text;
 use crate::read::rows::{interrupted, newest_revision};
 use crate::read::wal::Contents;
-use crate::read::{ignored, leftovers, members};
+use crate::read::{ignored, leftovers, members, snap};
 use crate::state::listing::Pages;
 use crate::verdict::doubt_of_wal;
 use crate::verify::{alarm_warning, is_harmful, sequence, stale, verify_with_suspect};
@@ -423,8 +423,11 @@ fn identity(
 }
 
 /// Whether the entries begin with the first and have all that the database has applied, and so all membership changes.
+/// If the database is unreadable, the newest snapshot tells how much it had applied at least.
 fn has_all_applied(directory: &DataDir, entries: &Map<u64, raft::Entry>) -> bool {
-    let applied = directory.backend().and_then(|backend| backend.consistent_index()).unwrap_or(0);
+    let in_snapshot = || snap::files(directory).filter_map(snap::name).map(|name| name.index).max();
+    let in_database = directory.backend().and_then(|backend| backend.consistent_index());
+    let applied = in_database.ok().or_else(in_snapshot).unwrap_or(0);
     (1..=applied.max(1)).all(|index| entries.contains_key(&index))
 }
 
