@@ -60,7 +60,7 @@ pub(crate) struct Arguments {
     bug: Vec<String>,
     /// Count only violations of this invariant, and end each run at the violation (repeatable). Panics are still
     /// reported.
-    #[arg(long, value_name = "INVARIANT", alias = "invariant")]
+    #[arg(long, value_name = "INVARIANT")]
     check: Vec<String>,
     /// Stop at the first failing seed.
     #[arg(long)]

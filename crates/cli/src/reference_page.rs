@@ -110,9 +110,6 @@ fn item(argument: &Arg) -> String {
         }
     }
     parts.extend(default.map(|default| format!("Default: {default}.")));
-    parts.extend(
-        argument.get_all_aliases().iter().flatten().map(|old| format!("Alias: `--{old}`.")),
-    );
     wrap(&parts.join(" "), "  ")
 }
 

@@ -34,7 +34,7 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "ID")]
     bug: Vec<String>,
     /// Invariant that must stay violated, by ID or name [default: the first one violated].
-    #[arg(long, value_name = "INVARIANT", alias = "promise")]
+    #[arg(long, value_name = "INVARIANT")]
     invariant: Option<String>,
     /// Stop after this many runs.
     #[arg(long, value_name = "N", default_value_t = 2_000)]

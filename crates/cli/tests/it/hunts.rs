@@ -119,18 +119,14 @@ fn ranges_tell_how_many_seeds_a_bug_takes_to_be_found() {
 }
 
 #[test]
-fn invariant_is_an_alias_of_check() {
-    let run = |option: &str, invariant: &str| {
-        let options = ["--bug", "acknowledge-before-fsync", "--seeds", "1..2", option, invariant];
-        let (code, mut lines) = hunt("alias.scn", &options);
-        // The summary has wall-clock times.
-        lines.pop();
-        (code, lines)
+fn check_counts_only_the_named_invariant() {
+    let run = |invariant: &str| {
+        let options =
+            ["--bug", "acknowledge-before-fsync", "--seeds", "1..2", "--check", invariant];
+        hunt("check.scn", &options).0
     };
-    let checked = run("--check", "R7");
-    assert_eq!(checked.0, 1, "{checked:?}");
-    assert_eq!(run("--invariant", "R7"), checked);
-    assert_eq!(run("--invariant", "R1").0, 0, "the bug does not violate R1");
+    assert_eq!(run("R7"), 1);
+    assert_eq!(run("R1"), 0, "the bug does not violate R1");
 }
 
 /// Runs `shrink` on a scenario that has unnecessary lines.
@@ -177,17 +173,13 @@ fn a_run_that_breaks_nothing_cannot_be_made_smaller() {
 }
 
 #[test]
-fn the_invariant_option_also_accepts_its_released_spelling() {
+fn the_invariant_option_selects_what_must_stay_violated() {
     let bug = ["--seed", "7", "--bug", "acknowledge-before-fsync", "--runs", "2", "--json"];
-    for option in ["--invariant", "--promise"] {
-        let select = |id| shrink("shrink-invariant.scn", &[&bug[..], &[option, id]].concat());
-        let (code, text, _) = select("R8");
-        assert!(code == 0 && text.contains(r#""promise":"R8""#), "{option}: {text}");
-        let (code, _, error) = select("L1");
-        assert!(code == 2 && error.contains("does not violate L1"), "{option}: {error}");
-        let (code, _, error) = select("R77");
-        assert!(code == 2 && error.contains("R77: unknown invariant; expected"), "{error}");
-    }
-    let (_, help, _) = shrink("shrink-invariant.scn", &["--help"]);
-    assert!(help.contains("--invariant") && !help.contains("--promise"), "{help}");
+    let select = |id| shrink("shrink-invariant.scn", &[&bug[..], &["--invariant", id]].concat());
+    let (code, text, _) = select("R8");
+    assert!(code == 0 && text.contains(r#""promise":"R8""#), "{text}");
+    let (code, _, error) = select("L1");
+    assert!(code == 2 && error.contains("does not violate L1"), "{error}");
+    let (code, _, error) = select("R77");
+    assert!(code == 2 && error.contains("R77: unknown invariant; expected"), "{error}");
 }
