@@ -20,7 +20,6 @@ pub(crate) fn featured() -> impl Iterator<Item = (&'static str, &'static str)> {
 
 /// Finds the scenario of a name in an address, and whether the name asks for it without its bug.
 pub(crate) fn named<'a>(all: &'a [Scenario], name: &str) -> Option<(&'a Scenario, bool)> {
-    let name = if name == "election" { "lost-leader" } else { name };
     let base = name.strip_suffix(WITHOUT_BUG);
     let has_fix = |one: &Scenario| one.has_bug && !one.is_challenge();
     let found =
