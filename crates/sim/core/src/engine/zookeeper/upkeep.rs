@@ -12,9 +12,7 @@ use crate::scenario::ClusterSpec;
 
 pub(super) fn repair(_: &ClusterSpec, files: Vec<DataFile>) -> Result<Repair, Phrase> {
     let directory = DataDir::from_files(files).map_err(|error| error.say())?;
-    let mut repaired = directory.repair(None).map_err(|error| error.say())?;
-    // Released runs have no such file, and it would take space on a full disk.
-    repaired.files.retain(|file| !file.path.ends_with(zookeeper_datadir::NOT_PROVED));
+    let repaired = directory.repair(None).map_err(|error| error.say())?;
     Ok(Repair { has_losses: !repaired.discarded.is_empty(), result: repaired.into() })
 }
 
