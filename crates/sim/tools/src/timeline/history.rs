@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use phrase::say;
+use phrase::{Phrase, say};
 use sim::base::MarkKind;
 use sim::invariant::Violation;
 use sim::trace::Mark;
@@ -29,6 +29,28 @@ const MARKS_MAX: usize = 2_000;
 /// The maximum number of requests. A scenario has no more lines, but a live cluster can go on.
 const REQUESTS_MAX: usize = 100_000;
 
+/// Whether the replay of a resumed run's lines arrives at the world that was stored.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Past {
+    /// It does, or there is no such replay.
+    Same,
+    /// The replay has not got that far.
+    Unchecked,
+    /// It does not.
+    Differs,
+}
+
+impl Past {
+    /// Returns a warning for the user, if one is needed.
+    pub fn notice(self) -> Option<Phrase> {
+        (self == Past::Differs).then(|| {
+            say!(
+                "This cluster's past replays differently, probably because another version of Quorarium saved it. Its servers keep the data that was saved, but earlier steps, edits and links use the replay."
+            )
+        })
+    }
+}
+
 /// The checkpoints and marks of one run.
 #[derive(Clone)]
 pub struct History {
@@ -46,6 +68,10 @@ pub struct History {
     recalled_violations: usize,
     /// The event at which the run was resumed, if it was.
     resumed: u64,
+    /// The world of that event, unless the replay of the past is known to arrive at it. Later events replay from it.
+    stored: Option<Arc<World>>,
+    /// Whether the replay of the past is known to miss that world.
+    past_differs: bool,
 }
 
 impl History {
@@ -60,7 +86,17 @@ impl History {
             violations: 0,
             recalled_violations: 0,
             resumed,
+            stored: None,
+            past_differs: false,
         }
+    }
+
+    /// Starts the history of a resumed world, whose past is replayed from `first`.
+    pub(super) fn with_past(first: &World, stored: &World) -> History {
+        let mut history = History::new(first, stored.event());
+        history.keep(stored);
+        history.stored = Some(Arc::new(stored.checkpoint()));
+        history
     }
 
     pub(super) fn marks(&self) -> &[Arc<Mark>] {
@@ -83,6 +119,43 @@ impl History {
         self.resumed
     }
 
+    pub(super) fn stored(&self) -> Option<&World> {
+        self.stored.as_deref()
+    }
+
+    pub(super) fn past(&self) -> Past {
+        match (&self.stored, self.past_differs) {
+            (None, _) => Past::Same,
+            (Some(_), false) => Past::Unchecked,
+            (Some(_), true) => Past::Differs,
+        }
+    }
+
+    /// Records whether the replay of the past has arrived at the stored world.
+    pub(super) fn judge_past(&mut self, is_same: bool) {
+        if is_same {
+            self.stored = None;
+        }
+        self.past_differs = self.stored.is_some();
+    }
+
+    /// Replays the next event. A replay of the past that misses the stored world continues with that world, because the
+    /// later actions were given to it.
+    pub(super) fn step_again(&mut self, world: &mut World, newest: &World) -> Option<u64> {
+        let is_past = world.event() < self.resumed;
+        let event = world.step_again(newest);
+        let Some(stored) = self.stored.as_deref() else { return event };
+        let has_missed = event.is_none()
+            || world.now_ns() > stored.now_ns()
+            || world.event() == stored.event() && world.fingerprint() != stored.fingerprint();
+        if is_past && has_missed {
+            *world = stored.clone();
+            self.past_differs = true;
+            return Some(world.event());
+        }
+        event
+    }
+
     /// Records the latest events of the run.
     pub(super) fn note(&mut self, world: &mut World) {
         let marks = world.take_marks();
@@ -95,10 +168,16 @@ impl History {
     /// Records replayed events from before the resume.
     pub(super) fn note_recalled(&mut self, world: &mut World) {
         let marks = world.take_marks();
+        // A replay that differs can have more events. Their numbers belong to the resumed run.
+        if world.event() > self.resumed {
+            return;
+        }
         self.insert(marks);
         self.recalled_violations = self.note_violations(world, self.recalled_violations);
         self.note_requests(world);
-        self.keep(world);
+        if world.event() < self.resumed {
+            self.keep(world);
+        }
     }
 
     fn note_requests(&mut self, world: &World) {
@@ -182,13 +261,21 @@ impl History {
     /// Returns the last checkpoint for which `is_before` is true, or else the first checkpoint.
     pub(super) fn last(&self, is_before: impl Fn(&World) -> bool) -> &Arc<World> {
         let place = self.moments.partition_point(|moment| is_before(moment));
-        &self.moments[place.saturating_sub(1)]
+        let last = &self.moments[place.saturating_sub(1)];
+        match &self.stored {
+            Some(stored) if last.event() < stored.event() && is_before(stored) => stored,
+            Some(_) | None => last,
+        }
     }
 
     /// Discards the history after this world's event.
     pub(super) fn cut(&mut self, last: &World) {
         self.moments.retain(|moment| moment.event() <= last.event());
         self.marks.retain(|mark| mark.event <= last.event());
+        if last.event() < self.resumed {
+            self.stored = None;
+            self.past_differs = false;
+        }
         self.resumed = self.resumed.min(last.event() + 1);
         self.requests.retain(|row| row.event <= last.event());
         self.violations = last.checks().results().violations().len();

@@ -5,6 +5,9 @@
 //! earlier point starts a new branch and leaves the original run unchanged.
 //!
 //! A timeline does not affect the run: a scenario has the same fingerprint with and without it.
+//!
+//! The past of a resumed run is a replay of its recorded lines. That replay can differ from what happened, usually
+//! because another release made the run; see [`Past`]. Everything from the resume on is unaffected.
 
 mod beside;
 mod curves;
@@ -17,7 +20,7 @@ pub use beside::Beside;
 pub use curves::Curves;
 pub use find::Wanted;
 pub(crate) use history::violation_mark;
-pub use history::{History, MOMENTS_MAX};
+pub use history::{History, MOMENTS_MAX, Past};
 
 use ordered::Set;
 use sim::activity::Outcomes;
@@ -71,8 +74,7 @@ impl Timeline {
         let history = if world.event() > 0 && world.remembers_all() {
             let mut first = World::of_scenario(&world.recorded());
             first.begin_timeline();
-            let mut history = History::new(&first, world.event());
-            history.keep(&world);
+            let history = History::with_past(&first, &world);
             // The replay would double the memory that a large run needs to open.
             recalled = (world.file_bytes() <= COPY_GROWTH_BYTES_MAX).then_some(first);
             history
@@ -157,7 +159,7 @@ impl Timeline {
             history.note(newest);
             return event;
         };
-        let event = world.step_again(newest);
+        let event = history.step_again(world, newest);
         // The history has these marks. A branch from here would add them again.
         world.take_marks();
         history.keep(world);
@@ -218,17 +220,30 @@ impl Timeline {
             self.recalled = None;
             return false;
         };
-        let is_over = world.event() >= history.resumed()
-            || world.file_bytes() > COPY_GROWTH_BYTES_MAX
-            || world.step().is_none();
-        history.note_recalled(world);
+        let Some(stored) = history.stored() else {
+            self.end_recall();
+            return false;
+        };
+        let is_same =
+            world.event() == stored.event() && world.fingerprint() == stored.fingerprint();
+        let is_over = is_same || world.next_event_ns().is_none_or(|ns| ns > stored.now_ns());
+        if !is_over && world.file_bytes() <= COPY_GROWTH_BYTES_MAX {
+            world.step();
+            history.note_recalled(world);
+            return true;
+        }
         if is_over {
-            if self.lacks_series && world.event() == history.resumed() {
+            if self.lacks_series {
                 newest.prepend_series(world);
             }
-            self.end_recall();
+            let resumed = history.resumed();
+            // A branch that has begun since the resume has the same past.
+            for branch in self.branches.iter_mut().filter(|it| it.resumed() == resumed) {
+                branch.history.judge_past(is_same);
+            }
         }
-        !is_over
+        self.end_recall();
+        false
     }
 
     fn end_recall(&mut self) {
@@ -257,6 +272,11 @@ impl Timeline {
     /// Whether the replay from before the resume is unfinished.
     pub fn is_recalling(&self) -> bool {
         self.recalled.is_some()
+    }
+
+    /// Returns what is known about that replay.
+    pub fn past(&self) -> Past {
+        self.branches.iter().map(|branch| branch.history.past()).max().unwrap_or(Past::Same)
     }
 
     // ---- acting ----
@@ -318,8 +338,14 @@ impl Timeline {
     /// Replays the last world at or before a time.
     #[must_use]
     pub fn world_at(&self, at_ns: u64) -> World {
-        let (Branch { newest, history, .. }, wanted) = (self.branch(), Wanted::Time(at_ns));
-        let mut world = World::clone(history.last(|world| wanted.is_ahead_of(world)));
+        let Branch { newest, history, .. } = self.branch();
+        let wanted = Wanted::Time(at_ns);
+        let mut world = World::clone(history.last(|world| world.now_ns() <= at_ns));
+        if history.stored().is_some_and(|stored| at_ns < stored.now_ns()) {
+            // A past that differs can reach the event numbers at which the later actions were given.
+            while wanted.is_ahead_of(&world) && world.step().is_some() {}
+            return world;
+        }
         while wanted.is_ahead_in_replay(&world, newest) && world.step_again(newest).is_some() {}
         world
     }
@@ -475,6 +501,11 @@ impl Branch {
     /// Returns the event at which the run was resumed from the store, or 0.
     pub fn resumed(&self) -> u64 {
         self.history.resumed()
+    }
+
+    /// Whether a replay of the branch's lines may not reproduce its latest world, so that only its disks preserve it.
+    pub fn needs_disks(&self) -> bool {
+        self.history.past() != Past::Same || self.first().event() > 0
     }
 
     /// Returns the earliest world that can be shown.

@@ -3,7 +3,7 @@
 
 use sim::machine::Machine;
 use sim::{Scenario, World, console};
-use sim_tools::timeline::{BranchId, MarkKind, Timeline, Wanted};
+use sim_tools::timeline::{BranchId, MarkKind, Past, Timeline, Wanted};
 
 use crate::support::command;
 
@@ -109,7 +109,10 @@ fn a_resumed_run_reaches_back_to_its_beginning() {
     assert!(timeline.branch().marks().is_empty());
     to(&mut timeline, 5_000);
     assert_eq!(timeline.shown().fingerprint(), first.fingerprint());
+    assert!(timeline.past() == Past::Unchecked && timeline.branch().needs_disks());
     while timeline.recall() {}
+    assert_eq!(timeline.past(), Past::Same);
+    assert!(!timeline.branch().needs_disks());
     let kinds: Vec<MarkKind> = timeline.branch().marks().iter().map(|mark| mark.kind).collect();
     assert!(kinds.contains(&MarkKind::Crash) && kinds.contains(&MarkKind::Start), "{kinds:?}");
     timeline.look_at_newest();
@@ -120,6 +123,55 @@ fn a_resumed_run_reaches_back_to_its_beginning() {
     to(&mut timeline, last - 1);
     timeline.step().unwrap();
     assert_eq!(timeline.shown().fingerprint(), newest);
+}
+
+/// Resumes a run with a load of 100 writes a second. Its recorded lines claim another rate.
+fn resumed_with_rate(rate: u32) -> Timeline {
+    let mut lived = World::of_scenario(&scenario("2s put a 1\n"));
+    lived.run_until(3_000_000_000);
+    lived.settle();
+    let claimed = lived.recorded().to_string().replace("rate=100/s", &format!("rate={rate}/s"));
+    let mut world = World::resume(lived.head(), lived.disks().cloned().collect()).unwrap();
+    world.remember(Scenario::parse(&claimed).unwrap().lines);
+    world.perform(command("reload"));
+    world.step().unwrap();
+    Timeline::new(world)
+}
+
+#[test]
+fn past_that_replays_differently_is_reported_and_leads_to_the_resumed_run() {
+    // The replay has fewer events than the stored run, or more.
+    for (rate, is_recalled) in [(20, true), (20, false), (300, true), (300, false)] {
+        let mut timeline = resumed_with_rate(rate);
+        let resumed = timeline.newest().clone();
+        typed(&mut timeline, "put after 1");
+        let last = resumed.event() + 500;
+        to(&mut timeline, last);
+        let fingerprint = timeline.newest().fingerprint();
+        to(&mut timeline, last + 1);
+        while is_recalled && timeline.recall() {}
+        assert_eq!(timeline.past() == Past::Differs, is_recalled, "{rate}");
+        while is_recalled && timeline.free_memory() {}
+
+        to(&mut timeline, 100);
+        while timeline.shown().event() < last {
+            timeline.step().unwrap();
+        }
+        assert_eq!(timeline.shown().fingerprint(), fingerprint, "{rate}: played from the past");
+        assert!(timeline.past() == Past::Differs && timeline.branch().needs_disks(), "{rate}");
+        to(&mut timeline, resumed.event());
+        assert_eq!(timeline.shown().fingerprint(), resumed.fingerprint(), "{rate}");
+        let before = timeline.world_at(resumed.now_ns() - 1);
+        assert!(before.now_ns() < resumed.now_ns(), "{rate}");
+        assert_eq!(before.recorded_count(), resumed.recorded_count() - 1, "{rate}");
+
+        // Lines reproduce a branch from the replayed past, but not one from the resumed run.
+        for (event, needs_disks) in [(resumed.event() + 10, true), (100, false)] {
+            to(&mut timeline, event);
+            typed(&mut timeline, "put b 1");
+            assert_eq!(timeline.branch().needs_disks(), needs_disks, "{rate}: event {event}");
+        }
+    }
 }
 
 #[test]
