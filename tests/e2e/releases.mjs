@@ -404,16 +404,24 @@ function withSharedRun(link, introduction, test) {
   });
 }
 
+/** Returns the fingerprint that a released run has now. */
+async function corrected(released) {
+  const table = await readFile(join(FOLDER, "../../crates/cli/tests/released/disk-operations.txt"), "utf8");
+  return table.split("\n").find((line) => line.startsWith(released))?.split(" ")[1] ?? released;
+}
+
 async function linksReplay({ address }, { release, count, exitCode = 0 }) {
   const { links, fingerprints } = JSON.parse(await readFile(join(FOLDER, release, "expected.json")));
   same(Object.keys(links).length, count, `the links of ${release}`);
   for (const name of Object.keys(links)) {
     await withSharedRun(address + links[name], ".run-title", async (visitor) => {
+      const released = fingerprints[`link of ${name}`];
+      const expected = await corrected(released);
       // The link opens at the start of the run. The CLI knows how many events the run has.
       const report = spawnSync(CLI, ["run", join(FOLDER, release, name), "--json"]);
       same(report.status, exitCode, `the exit code of ${name}`);
       await visitor.call("seek", JSON.parse(report.stdout).events);
-      same(await visitor.call("fingerprint"), fingerprints[`link of ${name}`], `the fingerprint of ${name}`);
+      same(await visitor.call("fingerprint"), expected, `the fingerprint of ${name}`);
     });
   }
 }

@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use sim::scenario::{LINES_MAX, Line, LongReader, Scenario, TEXT_BYTES_MAX};
 
 use crate::failure::Failure;
+use crate::scenario_file::warn_of_notice;
 
 /// A long recording whose lines are valid.
 pub(crate) struct LongFile {
@@ -32,6 +33,7 @@ impl LongFile {
         let outline = pass.reader.finish();
         let outline =
             outline.map_err(|error| Failure::Scenario { path: path.to_owned(), error })?;
+        warn_of_notice(path, &outline);
         Ok(Some(LongFile { path: path.to_owned(), outline, actions }))
     }
 

@@ -6,6 +6,7 @@ use sim::link::Link;
 
 use crate::failure::Failure;
 use crate::output::print_raw;
+use crate::scenario_file::scenario_of_link;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
@@ -15,7 +16,7 @@ pub(crate) struct Arguments {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
-    let scenario = Link::decode(&arguments.link)?.scenario.to_string();
+    let scenario = scenario_of_link(Link::decode(&arguments.link)?).to_string();
     print_raw(scenario.as_bytes())?;
     Ok(ExitCode::SUCCESS)
 }

@@ -50,7 +50,23 @@ pub(crate) fn read_scenario_or_challenge(path: &Path) -> Result<Scenario, Failur
             path.display()
         ));
     }
+    warn_of_notice(path, &scenario);
     Ok(scenario)
+}
+
+/// Prints the notice of a file's scenario, if it has one.
+pub(crate) fn warn_of_notice(path: &Path, scenario: &Scenario) {
+    if let Some(notice) = scenario.notice() {
+        warn(format_args!("{}: {}", path.display(), notice.english()));
+    }
+}
+
+/// Returns a link's scenario, and prints the link's notice if it has one.
+pub(crate) fn scenario_of_link(link: Link) -> Scenario {
+    if let Some(notice) = link.notice() {
+        warn(format_args!("{}", notice.english()));
+    }
+    link.scenario
 }
 
 /// Says what to do if a missing file is really a link, or a name from the web app's address.

@@ -9,6 +9,7 @@ use sim::view::exercise::{ExerciseView, TerminalEntry};
 use sim_tools::challenge::{Attempt, is_same};
 
 use crate::failure::Failure;
+use crate::scenario_file::scenario_of_link;
 
 /// The `challenge` object of the JSON report.
 #[derive(Debug, Serialize)]
@@ -49,7 +50,7 @@ pub(super) fn played(file: &Scenario, link: Option<&str>) -> Result<Option<Chall
         (Some(challenge), _) => Challenge::clone(challenge),
     };
     if let Some(link) = link {
-        let attempt = Link::decode(link).map_err(|error| refused(&error))?.scenario;
+        let attempt = scenario_of_link(Link::decode(link).map_err(|error| refused(&error))?);
         let other =
             "the link is not for this challenge: its cluster, setup, goals or allowed moves differ";
         let is_for_file = is_same(file, &attempt);

@@ -28,7 +28,9 @@ use crate::failure::Failure;
 use crate::long_file::LongFile;
 use crate::output::Output;
 use crate::report::Report;
-use crate::scenario_file::{check_not_input, is_same_file, read_scenario_or_challenge};
+use crate::scenario_file::{
+    check_not_input, is_same_file, read_scenario_or_challenge, scenario_of_link,
+};
 use crate::trace::{Form, TraceFile};
 use crate::{bugs, node_disk, violation};
 
@@ -149,7 +151,7 @@ impl Arguments {
         match text.map(Link::decode) {
             // It is the name of a missing file.
             None | Some(Err(LinkError::NotALink)) => Ok(None),
-            Some(link) => Ok(Some(link?.scenario)),
+            Some(link) => Ok(Some(scenario_of_link(link?))),
         }
     }
 

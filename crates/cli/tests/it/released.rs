@@ -21,6 +21,10 @@ const CORRECTED: [(&str, &str); 3] = [
     ("exercise/two-answers.scn", "753ec8e5c08b2e87"),
 ];
 
+/// Released runs that had simpler disk operations than the real servers. A line has the fingerprint until release 0.9,
+/// the fingerprint since then, and the run's name. No run with `upstream-io=true` belongs here.
+const DISK_OPERATIONS: &str = include_str!("../released/disk-operations.txt");
+
 /// Each release's folder, with the number of its scenarios other than exercises, and its recordings.
 const RELEASES: [(&str, usize, &[&str]); 6] = [
     ("20486b24", 55, &["etcd-recording.scn", "zookeeper-recording.scn"]),
@@ -110,7 +114,9 @@ fn fingerprint(scenario: &Path) -> Value {
 }
 
 fn corrected<'a>(name: &str, released: &'a str) -> &'a str {
-    CORRECTED.iter().find(|(one, _)| *one == name).map_or(released, |(_, now)| now)
+    let earlier = CORRECTED.iter().find(|(one, _)| *one == name).map_or(released, |(_, now)| now);
+    let line = DISK_OPERATIONS.lines().find(|line| line.starts_with(earlier));
+    line.map_or(earlier, |line| line.split(' ').nth(1).unwrap())
 }
 
 fn scenarios() -> PathBuf {
@@ -187,7 +193,8 @@ fn assert_attempts_replay(release: &str, folder: &str) {
         assert_eq!(output.status.code(), Some(i32::from(attempt["solved"] == false)), "{output:?}");
         let report: Value = serde_json::from_slice(&output.stdout).unwrap();
         assert_eq!(report["challenge"]["solved"], attempt["solved"], "{release}: {name}");
-        assert_eq!(report["fingerprint"], attempt["fingerprint"], "{release}: {name}");
+        let expected = corrected(name, attempt["fingerprint"].as_str().unwrap());
+        assert_eq!(report["fingerprint"], expected, "{release}: {name}");
     }
 }
 
@@ -197,21 +204,15 @@ fn the_released_recordings_and_their_links_replay() {
         let expected = expected(release);
         for name in recordings {
             let recording = samples().join(release).join(name);
-            assert_eq!(
-                fingerprint(&recording),
-                expected["fingerprints"][name],
-                "{release}: {name}"
-            );
+            let now =
+                |name: &str| corrected(name, expected["fingerprints"][name].as_str().unwrap());
+            assert_eq!(fingerprint(&recording), now(name), "{release}: {name}");
             let opened = quorarium(&["open", expected["links"][name].as_str().unwrap()]);
             assert!(opened.status.success(), "{}", String::from_utf8_lossy(&opened.stderr));
             let scenario = scratch("released-link").join(name);
             fs::write(&scenario, opened.stdout).unwrap();
             let link = format!("link of {name}");
-            assert_eq!(
-                fingerprint(&scenario),
-                expected["fingerprints"][&link],
-                "{release}: {link}"
-            );
+            assert_eq!(fingerprint(&scenario), now(&link), "{release}: {link}");
         }
     }
 }

@@ -40,6 +40,25 @@ fn json(arguments: &[&str]) -> Value {
 }
 
 #[test]
+fn upstream_io_changes_no_run_and_false_has_one_notice() {
+    let path = |setting: &str| {
+        let text = format!("cluster etcd nodes=1 {setting}\n2s put a 1\n3s crash n1\n");
+        file(&format!("io-{setting}.scn"), &text).display().to_string()
+    };
+    let [plain, on, off] = ["", "upstream-io=true", "upstream-io=false"].map(path);
+    let report = |path: &str| quorarium(&["run", path, "--json"]);
+    for path in [&on, &off] {
+        assert_eq!(out(&report(path)), out(&report(&plain)), "{path}");
+    }
+    assert_eq!(error(&report(&on)), "");
+    for command in [&["run"][..], &["link"], &["crash-test"], &["hunt", "--seeds", "1..3"]] {
+        let notice = error(&quorarium(&[command, &[&off]].concat()));
+        let lines = notice.lines().filter(|line| line.contains("`upstream-io=false` is ignored"));
+        assert_eq!(lines.count(), 1, "{command:?}: {notice}");
+    }
+}
+
+#[test]
 fn a_run_whose_expectations_hold_ends_with_0_and_its_report() {
     let path = scenario("holds.scn", "2s put a 1\nexpect leader within 3s\n3s expect value a 1");
     let output = quorarium(&["run", &path, "--json"]);

@@ -17,7 +17,7 @@ use files::checksum::crc32c;
 use miniz_oxide::deflate::compress_to_vec;
 use miniz_oxide::inflate::{TINFLStatus, decompress_to_vec_with_limit};
 use percent_encoding::percent_decode_str;
-use phrase::Say;
+use phrase::{Phrase, Say, say};
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
@@ -143,6 +143,26 @@ impl Link {
             return Err(LinkError::TooLong { bytes: link.len() });
         }
         Ok(link)
+    }
+
+    /// Returns a warning if the replay may differ from the sender's run. A fingerprint cannot rule that out, because it
+    /// ends at the link's moment.
+    pub fn notice(&self) -> Option<Phrase> {
+        if self.had_simpler_disk_operations() {
+            return Some(say!(
+                "An earlier version of Quorarium made this link, with simpler disk operations. The replay may differ."
+            ));
+        }
+        self.scenario.notice()
+    }
+
+    /// Up to release 0.9, only `upstream-io=true` gave a run the real servers' disk operations.
+    fn had_simpler_disk_operations(&self) -> bool {
+        let version = self.engine.strip_prefix("quorarium/0.");
+        let minor = version.and_then(|rest| rest.split('.').next()?.parse::<u32>().ok());
+        self.engine != ENGINE
+            && minor.is_some_and(|minor| minor <= 9)
+            && self.scenario.upstream_io != Some(true)
     }
 
     /// Returns whether a text is meant as a link, and not as a scenario.

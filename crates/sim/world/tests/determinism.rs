@@ -258,6 +258,8 @@ fn every_frozen_fingerprint_and_text_is_of_a_scenario() {
 fn every_scenario_is_canonical() {
     for (name, text) in offered().into_iter().filter(|(_, text)| !text.contains("\nplay ")) {
         let printed = parsed(&text).to_string();
+        // Released texts have this setting, which is no longer printed.
+        let text = text.replace(" upstream-io=true", "");
         assert_eq!(
             printed.lines().zip(text.lines()).find(|(one, other)| one != other),
             None,

@@ -129,7 +129,7 @@ impl Compact {
         let mut tx = self.copy.begin();
         let mut left = ITEMS_PER_TX;
         let is_last = self.copy_items(&source, &mut tx, &mut left);
-        self.copy.has_small_map = is_last || self.copy.options.doubles_copies;
+        self.copy.has_small_map = true;
         let commit = self.copy.commit(tx, disk)?;
         Ok(Phase::Commit { commit, is_last })
     }

@@ -14,7 +14,6 @@ use super::{File, OpenError, Problem, Stream, check, freelist};
 
 /// Options that control the file layout.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[expect(clippy::struct_excessive_bools, reason = "the options are independent")]
 pub struct DbOptions {
     /// Page size of a new file: a power of two from 1 KiB to 64 KiB.
     pub page_bytes: u32,
@@ -27,9 +26,6 @@ pub struct DbOptions {
     pub grows_ahead: bool,
     /// Whether an unknown page flag counts as damage, as in bbolt 1.3.7 and later.
     pub minds_stray_flags: bool,
-    /// Whether a defragmentation's copy doubles in size up to `grow_bytes`, as in bbolt. Otherwise a copy of several
-    /// transactions grows by `grow_bytes` at once, which takes fewer syncs.
-    pub doubles_copies: bool,
 }
 
 impl Default for DbOptions {
@@ -41,7 +37,6 @@ impl Default for DbOptions {
             grow_bytes: 16 << 20,
             grows_ahead: true,
             minds_stray_flags: true,
-            doubles_copies: true,
         }
     }
 }

@@ -199,7 +199,6 @@ fn as_real(mut options: Options) -> Options {
     options.scenario.cluster.choose_release();
     if let Settings::Etcd(settings) = &mut options.scenario.cluster.engine {
         settings.has_auth = true;
-        settings.upstream_io.get_or_insert(true);
         settings.segment_bytes.get_or_insert(SEGMENT_BYTES);
         if settings.version.has(Rule::TRUSTS_TICKING_LEADER) {
             settings.confirms_leases.get_or_insert(false);

@@ -16,7 +16,7 @@ macro_rules! ensemble {
             $nodes,
             " seed=42 tickTime=500ms latency=6ms..18ms sync=2ms..8ms throughput=100MB/s snapCount=100",
             " autopurge.purgeInterval=1s",
-            " commitLogCount=50 reconfigEnabled=true superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU= upstream-io=true\n",
+            " commitLogCount=50 reconfigEnabled=true superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU=\n",
         )
     };
 }
@@ -28,17 +28,17 @@ pub fn welcome(name: &str) -> Option<&'static str> {
         "etcd-5" => Some(
             "cluster etcd nodes=5 seed=42 tick=50ms latency=6ms..18ms sync=2ms..8ms throughput=100MB/s \
             segment=32KiB max-wals=2 max-snapshots=2 \
-            version=3.6.14 snapshot-count=250 catch-up=50 auto-compaction=10000 upstream-io=true\n",
+            version=3.6.14 snapshot-count=250 catch-up=50 auto-compaction=10000\n",
         ),
         "zookeeper" => Some(
             "cluster zookeeper nodes=1 seed=42 tick=500ms latency=6ms..18ms sync=2ms..8ms throughput=100MB/s \
-            snapCount=20 autopurge.purgeInterval=1s upstream-io=true\n",
+            snapCount=20 autopurge.purgeInterval=1s\n",
         ),
         "ensemble-3" => Some(ensemble!(3)),
         "ensemble-5" => Some(ensemble!(5)),
         "small-quota" => Some(
             "cluster etcd nodes=3 seed=42 tick=50ms latency=6ms..18ms sync=2ms..8ms throughput=100MB/s segment=128KiB \
-            version=3.6.14 snapshot-count=250 catch-up=50 quota=128KiB upstream-io=true\n",
+            version=3.6.14 snapshot-count=250 catch-up=50 quota=128KiB\n",
         ),
         _ => None,
     }

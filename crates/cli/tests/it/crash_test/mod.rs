@@ -33,7 +33,7 @@ fn crash_test_prints_the_grid_with_the_reply_between_its_rows() {
         lines[4],
         "2 fsync the WAL ok cat (not on disk) ok cat or dog (all 8 subsets) ok dog (from the WAL)"
     );
-    assert_eq!(lines[6], "-- the client gets OK --");
+    assert_eq!(lines[5], "-- the client gets OK --");
     assert!(text.contains("Wherever the power fails, no acknowledged write is lost."), "{text}");
 }
 

@@ -102,7 +102,7 @@ fn call(verb: &str, path: &str) -> String {
 fn simulated(cluster: &str, lines: &[&str]) -> Vec<String> {
     let lines: Vec<String> =
         (3..).zip(lines).map(|(second, line)| format!("{second}s {line}")).collect();
-    let text = format!("cluster {cluster} nodes=1 upstream-io=true\n{}", lines.join("\n"));
+    let text = format!("cluster {cluster} nodes=1\n{}", lines.join("\n"));
     let subject = Subject::of_scenario(&Scenario::parse(&text).unwrap(), None).unwrap();
     let crash_test = CrashTest::new(subject, &CrashOptions { only: None, skipped: None }).unwrap();
     let unmarked = crash_test.operations().filter(|(row, _)| !row.is_extra);
@@ -129,8 +129,8 @@ fn normalize(calls: &mut Vec<String>, allowed: &[Calls]) {
 
 /// Compares the calls of an action, and returns them.
 fn compare(engine: &str, action: &str, mut real: Vec<String>, mut ours: Vec<String>) -> String {
-    let remaining = DIFFERENCES.iter().filter(|one| one.engine == engine && !one.is_corrected);
-    let allowed: Vec<Calls> = remaining.map(|one| one.calls).collect();
+    let differences = DIFFERENCES.iter().filter(|one| one.engine == engine);
+    let allowed: Vec<Calls> = differences.map(|one| one.calls).collect();
     normalize(&mut real, &allowed);
     normalize(&mut ours, &allowed);
     for calls in allowed {

@@ -60,7 +60,8 @@ pub const SEGMENT_BYTES: u64 = 64_000_000;
 pub struct WalOptions {
     /// The preallocated length of a segment. The WAL cuts a segment that has reached it.
     pub segment_bytes: u64,
-    /// Whether records wait in memory for the next fsync, as in etcd's `PageWriter`.
+    /// Whether records wait in memory for the next fsync, as in etcd's `PageWriter`. The documented API writes
+    /// them at once, because it stages entries in the file and has no call that closes a log.
     pub is_buffered: bool,
     /// Whether to replay the log like [`super::replay_as_released`].
     pub skips_overwrites: bool,

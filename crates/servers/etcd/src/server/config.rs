@@ -89,10 +89,6 @@ pub struct ServerConfig {
     /// The limits on requests and tokens.
     #[serde(skip)]
     pub limits: Limits,
-    /// Whether the server buffers its WAL, saves a received snapshot and grows a defragmentation's copy as etcd does.
-    /// Recorded runs depend on the simpler order that it has otherwise.
-    #[serde(skip)]
-    pub has_upstream_io: bool,
 }
 
 /// The limits that a client can reach.
@@ -191,7 +187,6 @@ impl ServerConfig {
             forces_new_cluster: false,
             bugs: Bugs::default(),
             has_auth: false,
-            has_upstream_io: false,
         }
     }
 
@@ -292,7 +287,6 @@ impl ServerConfig {
         let db = DbOptions {
             minds_stray_flags: is_newer,
             grows_ahead: is_newer,
-            doubles_copies: self.has_upstream_io,
             ..DbOptions::default()
         };
         BackendOptions { batch_limit: self.batch_limit, db }

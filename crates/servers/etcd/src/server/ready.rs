@@ -120,14 +120,11 @@ impl Running {
     /// Writes the entries and the hard state after a received snapshot's record. etcd waits for each write's fsync.
     pub(super) fn continue_received(&mut self, disk: &mut Disk) -> Result<(), Fatal> {
         let Some(Saving { ready, write, .. }) = &mut self.saving else { return Ok(()) };
-        let waits = self.config.has_upstream_io;
-        if matches!(*write, PendingWrite::SnapshotRecord(save) if !waits || save <= self.wal.saved())
-        {
+        if matches!(*write, PendingWrite::SnapshotRecord(save) if save <= self.wal.saved()) {
             let save = self.wal.save(disk, &ready.entries, ready.hard_state.as_ref());
             *write = PendingWrite::AfterSnapshot(save.map_err(|error| save_failed(&error))?);
         }
-        if matches!(*write, PendingWrite::AfterSnapshot(save) if !waits || save <= self.wal.saved())
-        {
+        if matches!(*write, PendingWrite::AfterSnapshot(save) if save <= self.wal.saved()) {
             // The commit index must be durable before the data that the snapshot replaces is discarded.
             *write = PendingWrite::Log(self.wal.sync(disk).map_err(|error| save_failed(&error))?);
         }

@@ -3,8 +3,8 @@
 use super::quorum::EnsembleConfig;
 use crate::txnlog::{PREALLOCATION_BYTES, TxnLog};
 
-/// A server's settings. [`ServerConfig::default`] matches upstream, except for `syncs_snapshots`, `has_upstream_io`
-/// and `extended_types`.
+/// A server's settings. [`ServerConfig::default`] matches upstream, except for `syncs_snapshots` and
+/// `extended_types`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[allow(clippy::struct_excessive_bools, reason = "each is a setting of the original")]
 pub struct ServerConfig {
@@ -41,9 +41,6 @@ pub struct ServerConfig {
     /// the kernel, which writes them within about 30 seconds. A power failure in that window can destroy the only
     /// snapshot, and a server with a log but no snapshot does not start.
     pub syncs_snapshots: bool,
-    /// Whether the log's padding reserves no space, and a rolled log file is synced before the next one, as upstream.
-    /// Recorded runs depend on a server that does neither.
-    pub has_upstream_io: bool,
     /// `forceSync`: whether a write is acknowledged only after it is durable.
     pub force_sync: bool,
     /// `fsync.warningthresholdms`: a sync of the log that takes longer is reported.
@@ -88,7 +85,6 @@ impl Default for ServerConfig {
             snapshot_log_bytes: 4 << 30,
             log_file_bytes_max: 0,
             syncs_snapshots: true,
-            has_upstream_io: false,
             force_sync: true,
             sync_warning_ms: 1000,
             batch_max: 1000,
@@ -117,7 +113,6 @@ impl ServerConfig {
     /// Creates a log writer.
     pub(super) fn new_log(&self) -> TxnLog {
         TxnLog::new(self.log_dir(), self.preallocation_bytes)
-            .with_sparse_padding(self.has_upstream_io)
     }
 
     /// Clamps a requested session timeout to the configured range.

@@ -211,11 +211,7 @@ impl Running {
     }
 
     fn sync_log(&mut self, disk: &mut Disk) -> Result<(), DiskError> {
-        if self.config.has_upstream_io {
-            (self.syncing.tickets, self.syncing.has_next_file) = self.log.commit_next(disk)?;
-        } else {
-            self.syncing.tickets = self.log.commit(disk)?;
-        }
+        (self.syncing.tickets, self.syncing.has_next_file) = self.log.commit(disk)?;
         Ok(())
     }
 

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! append  preallocates space and adds to an 8 KiB buffer; the first append creates log.<zxid> with a header
-//! commit  flushes the buffer, then syncs every file written since the last commit
+//! commit  flushes the buffer, then syncs every file written since the last commit, one at a time
 //! roll    flushes the buffer; the next append starts a new file
 //! ```
 //!
@@ -33,11 +33,10 @@ const MARGIN_BYTES: u64 = 4096;
 pub struct TxnLog {
     directory: String,
     preallocation_bytes: u64,
-    is_sparse: bool,
     /// The highest zxid that this writer has appended.
     last: Zxid,
     current: Option<Current>,
-    /// Files that were written since the last commit.
+    /// The files that the next commit syncs, oldest first.
     unsynced: Vec<FileId>,
     /// Whether any unsynced file is newly created.
     has_new_name: bool,
@@ -54,7 +53,6 @@ struct Current {
     position: u64,
     /// The preallocated file length.
     reserved: u64,
-    is_sparse: bool,
     buffer: Vec<u8>,
 }
 
@@ -78,19 +76,12 @@ impl TxnLog {
         TxnLog {
             directory,
             preallocation_bytes,
-            is_sparse: false,
             last: Zxid::ZERO,
             current: None,
             unsynced: Vec::new(),
             has_new_name: false,
             rolled_bytes: 0,
         }
-    }
-
-    /// Chooses whether the padding is a hole, as upstream's is. A full disk then fails the first write to a new block.
-    #[must_use]
-    pub fn with_sparse_padding(self, is_sparse: bool) -> TxnLog {
-        TxnLog { is_sparse, ..self }
     }
 
     /// The name of the file that is being written.
@@ -131,38 +122,23 @@ impl TxnLog {
         Ok(Appended { file: current.name.clone(), offset, length, is_out_of_order })
     }
 
-    /// Flushes and starts syncing everything that was appended.
-    pub fn commit(&mut self, disk: &mut Disk) -> Result<Vec<Ticket>, DiskError> {
-        self.flush(disk)?;
-        self.sync_all(disk)
-    }
-
-    fn sync_all(&mut self, disk: &mut Disk) -> Result<Vec<Ticket>, DiskError> {
-        let mut tickets = Vec::new();
-        for file in std::mem::take(&mut self.unsynced) {
-            tickets.push(disk.sync_file_for(file, Purpose::Log)?);
-        }
-        if std::mem::take(&mut self.has_new_name) {
-            tickets.push(disk.sync_dir(&self.directory)?);
-        }
-        // The next transactions also go to the current file.
-        self.unsynced.extend(self.current.as_ref().map(|current| current.file));
-        Ok(tickets)
-    }
-
-    /// Like [`TxnLog::commit`], but syncs one file at a time, oldest first, as upstream does. Also returns whether the
-    /// commit needs another call after these tickets.
-    pub fn commit_next(&mut self, disk: &mut Disk) -> Result<(Vec<Ticket>, bool), DiskError> {
+    /// Flushes and starts syncing what was appended: one file at a time, oldest first, as upstream does. Also returns
+    /// whether the commit needs another call after these tickets.
+    pub fn commit(&mut self, disk: &mut Disk) -> Result<(Vec<Ticket>, bool), DiskError> {
         if self.current.as_ref().is_some_and(|current| !current.buffer.is_empty()) {
             self.flush(disk)?;
         }
         if self.unsynced.len() > 1 {
             return Ok((vec![disk.sync_file_for(self.unsynced.remove(0), Purpose::Log)?], true));
         }
-        let last = self.unsynced.clone();
-        let tickets = self.sync_all(disk)?;
+        let mut tickets = Vec::new();
         // Upstream keeps its last file open even after a roll, so the next commit syncs that file once more.
-        self.unsynced = last;
+        if let Some(last) = self.unsynced.last() {
+            tickets.push(disk.sync_file_for(*last, Purpose::Log)?);
+        }
+        if std::mem::take(&mut self.has_new_name) {
+            tickets.push(disk.sync_dir(&self.directory)?);
+        }
         Ok((tickets, false))
     }
 
@@ -194,14 +170,7 @@ impl TxnLog {
         self.unsynced.push(file);
         self.has_new_name = true;
         let (position, reserved) = (HEADER_BYTES, HEADER_BYTES);
-        Ok(Current {
-            name,
-            file,
-            position,
-            reserved,
-            is_sparse: self.is_sparse,
-            buffer: Vec::new(),
-        })
+        Ok(Current { name, file, position, reserved, buffer: Vec::new() })
     }
 }
 
@@ -229,11 +198,8 @@ impl Current {
     }
 
     fn flush(&mut self, disk: &mut Disk) -> Result<(), DiskError> {
-        if self.is_sparse {
-            disk.write_sparse(self.file, self.position, &self.buffer)?;
-        } else {
-            disk.write(self.file, self.position, &self.buffer)?;
-        }
+        // The padding is a hole, so a full disk fails the first write to a new block.
+        disk.write_sparse(self.file, self.position, &self.buffer)?;
         self.position += self.buffer.len() as u64;
         self.buffer.clear();
         Ok(())

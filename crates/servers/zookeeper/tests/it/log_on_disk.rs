@@ -85,9 +85,13 @@ fn a_rolled_log_goes_on_in_a_file_named_by_its_first_transaction() {
         }
     }
     assert_eq!(names(&disk), ["log.1", "log.4"]);
-    // Both files and the directory.
-    assert_eq!(log.commit(&mut disk).unwrap().len(), 3);
-    assert_eq!(log.commit(&mut disk).unwrap().len(), 1);
+    let mut commit = || {
+        let (tickets, has_next_file) = log.commit(&mut disk).unwrap();
+        (tickets.len(), has_next_file)
+    };
+    assert_eq!(commit(), (1, true), "the first file");
+    assert_eq!(commit(), (2, false), "the second file and the directory");
+    assert_eq!(commit(), (1, false));
     assert_eq!([5, 6].map(|zxid| contains(&disk, DIRECTORY, Zxid(zxid))), [Ok(true), Ok(false)]);
     assert!(log.append(&mut disk, &logged(5)).unwrap().is_out_of_order, "a server warns");
 }

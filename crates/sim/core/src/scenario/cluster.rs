@@ -130,8 +130,8 @@ impl ClusterSpec {
         }
     }
 
-    /// Parses the arguments after `cluster`.
-    pub(super) fn parse(words: &mut Words) -> Result<ClusterSpec, Problem> {
+    /// Parses the arguments after `cluster`. Also returns the value of `upstream-io`, which has no effect.
+    pub(super) fn parse(words: &mut Words) -> Result<(ClusterSpec, Option<bool>), Problem> {
         let names = || ENGINES.iter().map(|engine| engine.name);
         let quoted = || names().map(|name| format!("`{name}`"));
         let known = || Phrase::join(quoted(), text!("between choices" => " or "));
@@ -146,8 +146,13 @@ impl ClusterSpec {
         reject_aliases(flags, &settings)?;
         let (first, later): (Vec<_>, Vec<_>) =
             settings.iter().partition(|(name, ..)| flags.is_decisive(name));
+        let mut upstream_io = None;
         for (name, value, word) in first.into_iter().chain(later) {
-            spec.set(name, value, word)?;
+            if name == "upstream-io" {
+                upstream_io = Some(yes_or_no(value)?);
+            } else {
+                spec.set(name, value, word)?;
+            }
         }
         if !settings.iter().any(|(name, ..)| name == "members") {
             spec.members = Count::of(spec.nodes);
@@ -157,7 +162,7 @@ impl ClusterSpec {
             return Err(Problem::new(word.column, what, text!("no more members than nodes")));
         }
         spec.engine.flags().check(spec.nodes, word.column)?;
-        Ok(spec)
+        Ok((spec, upstream_io))
     }
 
     /// Returns the specification with one `KEY=VALUE` replaced.

@@ -44,7 +44,7 @@ pub mod word;
 
 use std::fmt;
 
-use phrase::{say, text};
+use phrase::{Phrase, say, text};
 use serde::Serialize;
 
 pub use crate::base::TEXT_BYTES_MAX;
@@ -120,6 +120,10 @@ pub struct Scenario {
     /// The rules and moves, if the scenario is a challenge. Its other lines then only set up the position.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub challenge: Option<Box<Challenge>>,
+    /// The value of `upstream-io` in the text. It has no effect on the run and is not printed, but tells whether the
+    /// text was written for the simpler disk operations that releases up to 0.9 had.
+    #[serde(skip)]
+    pub upstream_io: Option<bool>,
 }
 
 /// One line after the cluster line.
@@ -156,7 +160,13 @@ impl Line {
 impl Scenario {
     /// Creates a scenario with no commands.
     pub fn new(cluster: ClusterSpec) -> Scenario {
-        Scenario { heading: Vec::new(), cluster, lines: Vec::new(), challenge: None }
+        Scenario {
+            heading: Vec::new(),
+            cluster,
+            lines: Vec::new(),
+            challenge: None,
+            upstream_io: None,
+        }
     }
 
     /// Parses a scenario.
@@ -205,6 +215,13 @@ impl Scenario {
     pub fn title(&self) -> Option<&str> {
         title_in(&self.heading, self.cluster.context())
     }
+
+    /// Returns a warning if the text asks for something that the run does not do.
+    pub fn notice(&self) -> Option<Phrase> {
+        (self.upstream_io == Some(false)).then(|| {
+            say!("`upstream-io=false` is ignored: servers always make the real servers' disk operations.")
+        })
+    }
 }
 
 /// Parses one console command, which has no time.
@@ -227,6 +244,7 @@ pub fn parse_command(text: &str, context: Context) -> Result<Action, ParseError>
 struct Reader {
     heading: Vec<String>,
     cluster: Option<ClusterSpec>,
+    upstream_io: Option<bool>,
     lines: Vec<Line>,
     challenge: challenge::Reader,
     last_ns: u64,
@@ -297,7 +315,9 @@ impl Reader {
         if word.text != "cluster" {
             return Err(word.problem(text!("missing `cluster` line before"), ENGINES[0].usage));
         }
-        self.cluster = Some(ClusterSpec::parse(words)?);
+        let (cluster, upstream_io) = ClusterSpec::parse(words)?;
+        self.cluster = Some(cluster);
+        self.upstream_io = upstream_io;
         Ok(())
     }
 
@@ -421,13 +441,19 @@ impl Reader {
     }
 
     fn finish(self) -> Result<Scenario, ParseError> {
-        let Reader { heading, cluster, lines, number, challenge, .. } = self;
+        let Reader { heading, cluster, upstream_io, lines, number, challenge, .. } = self;
         let missing = || {
             Problem::new(1, text!("missing `cluster` line"), ENGINES[0].usage)
                 .at_line(number.max(1))
         };
         let challenge = challenge.finish().map_err(|problem| problem.at_line(number))?;
-        Ok(Scenario { heading, cluster: cluster.ok_or_else(missing)?, lines, challenge })
+        Ok(Scenario {
+            heading,
+            cluster: cluster.ok_or_else(missing)?,
+            lines,
+            challenge,
+            upstream_io,
+        })
     }
 }
 

@@ -16,8 +16,6 @@ pub struct Difference {
     pub real: &'static str,
     /// What the simulated server does.
     pub simulated: &'static str,
-    /// Whether `upstream-io=true` removes the difference.
-    pub is_corrected: bool,
     /// The system calls that differ, besides those of marked rows.
     pub calls: Calls,
     /// Recognizes an operation that only the simulated server makes.
@@ -35,14 +33,8 @@ pub enum Calls {
     Concurrent(&'static str),
 }
 
-const ETCD: Difference = Difference {
-    engine: "etcd",
-    real: "",
-    simulated: "",
-    is_corrected: false,
-    calls: Calls::Same,
-    marks: |_| false,
-};
+const ETCD: Difference =
+    Difference { engine: "etcd", real: "", simulated: "", calls: Calls::Same, marks: |_| false };
 const ZOOKEEPER: Difference = Difference { engine: "zookeeper", ..ETCD };
 
 /// All known differences.
@@ -77,31 +69,6 @@ pub const DIFFERENCES: &[Difference] = &[
         ..ETCD
     },
     Difference {
-        real: "A change of only the commit index waits in the WAL's buffer until the next sync, so `kill -9` loses it.",
-        simulated: "It is written at once, without a sync.",
-        is_corrected: true,
-        marks: etcd::writes_only_commit_index,
-        ..ETCD
-    },
-    Difference {
-        real: "A segment is cut once its file is full, which is usually one save later. It is trimmed before its last write.",
-        simulated: "The save that fills a segment trims and cuts it.",
-        is_corrected: true,
-        ..ETCD
-    },
-    Difference {
-        real: "A received snapshot's WAL record is synced before the hard state is written.",
-        simulated: "Both are written, and then synced.",
-        is_corrected: true,
-        ..ETCD
-    },
-    Difference {
-        real: "A defragmented file reserves 16 MiB only if it is larger than that.",
-        simulated: "A copy of more than 10,000 rows always reserves it.",
-        is_corrected: true,
-        ..ETCD
-    },
-    Difference {
         real: "The log is not synced at startup or after a truncation.",
         simulated: "It is synced.",
         marks: zookeeper::syncs_log_without_commit,
@@ -123,18 +90,6 @@ pub const DIFFERENCES: &[Difference] = &[
         simulated: "It is written to a temporary file, synced and renamed. See `syncSnapshots`.",
         calls: Calls::Concurrent("write snapshot"),
         marks: zookeeper::secures_own_snapshot,
-        ..ZOOKEEPER
-    },
-    Difference {
-        real: "A log's padding reserves no space, so a full disk fails the next new block.",
-        simulated: "Writes succeed until the padding is used up.",
-        is_corrected: true,
-        ..ZOOKEEPER
-    },
-    Difference {
-        real: "After a roll, the old log file is synced again before the new one.",
-        simulated: "It is synced only if it has new records, and both syncs overlap.",
-        is_corrected: true,
         ..ZOOKEEPER
     },
 ];

@@ -204,11 +204,3 @@ pub(super) fn syncs_opened_file(operated: &Operated<'_>) -> bool {
         Some(Purpose::Directory | Purpose::Pages | Purpose::Snapshot) | None => false,
     }
 }
-
-/// etcd writes a hard state only together with an fsync.
-pub(super) fn writes_only_commit_index(operated: &Operated<'_>) -> bool {
-    operated.recorded.operation == Operation::Write
-        && SegmentName::parse(operated.name()).is_some()
-        && !is_synced(operated)
-        && main_record(operated) == Some(RecordKind::State)
-}

@@ -212,7 +212,7 @@ fn recorded(scenario: &Scenario, invariant: Option<Invariant>) -> Option<(Invari
         |line| matches!(&line.statement, Statement::At(_, action) if does_something(action)),
     );
     lines.push(Line { number: 0, statement: Statement::End(ends_ns) });
-    Some((broken, Scenario { heading, cluster, lines, challenge: None }))
+    Some((broken, Scenario { heading, lines, ..Scenario::new(cluster) }))
 }
 
 /// Whether an action can affect a run. Expectations and already expanded plans cannot.

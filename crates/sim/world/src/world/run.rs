@@ -431,6 +431,6 @@ impl World {
             .chain(waiting)
             .chain(self.tail.iter().cloned());
         let (heading, cluster) = (self.heading.to_vec(), self.spec.initial());
-        Scenario { heading, cluster, lines: self.narration.merged_with(lines), challenge: None }
+        Scenario { heading, lines: self.narration.merged_with(lines), ..Scenario::new(cluster) }
     }
 }

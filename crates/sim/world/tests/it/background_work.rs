@@ -85,7 +85,7 @@ fn scenario(engine: &str, work: &Work, seed: u64) -> String {
     let load = pick(1, &["", "4s load put key=busy/{0..9} rate=100/s"]);
     let slow = pick(2, &["10ms", "70ms", "0s", "150ms"]);
     let nodes = if work.settings.contains("nodes") { "" } else { pick(8, &["nodes=1", "nodes=3"]) };
-    let io = pick(3, &["upstream-io=true", "", "throughput=50MB/s"]);
+    let io = pick(3, &["", "throughput=50MB/s"]);
     let (release, value) =
         if engine == "etcd" { ("version=3.4..3.7", "1KB") } else { ("", "60KB") };
     let mut lines = vec![

@@ -2,8 +2,8 @@
 
 mod actions;
 mod cases;
+mod disk_operations;
 mod mistakes;
-mod upstream_io;
 
 use sim::view::{CrashGrid, CrashMode, CrashOptions, CrashVerdict};
 use sim::{Node, Scenario, World};
@@ -64,17 +64,16 @@ fn write_on_one_server_has_the_rows_of_a_wal_append_and_a_commit() {
     assert_eq!(
         lines(&grid),
         [
-            "write entry 6 to the WAL: cat, not on disk | cat, all 8 subsets | cat, not on disk",
+            "write entry 6 to the WAL: cat, not on disk | cat, all 4 subsets | cat, not on disk",
             "fsync the WAL: cat, not on disk | cat or dog, all 8 subsets | dog, from the WAL",
-            "write the commit index: dog, from the WAL | dog, all 4 subsets | dog, from the WAL",
-            "write the database's pages: dog, from the WAL | dog, all 8 subsets | dog, from the WAL",
-            "fsync those pages: dog, from the WAL | dog, 8 samples | dog, from the WAL",
-            "write the meta page: dog, from the WAL | dog, all 8 subsets | dog, from the WAL",
-            "fsync the meta page: dog, from the WAL | dog, all 16 subsets | dog, in the database",
-            "do anything else: dog, in the database | dog, all 8 subsets | dog, in the database",
+            "write the database's pages: dog, from the WAL | dog, all 4 subsets | dog, from the WAL",
+            "fsync those pages: dog, from the WAL | dog, all 16 subsets | dog, from the WAL",
+            "write the meta page: dog, from the WAL | dog, all 4 subsets | dog, from the WAL",
+            "fsync the meta page: dog, from the WAL | dog, all 8 subsets | dog, in the database",
+            "do anything else: dog, in the database | dog, all 4 subsets | dog, in the database",
         ]
     );
-    assert_eq!((grid.rows_before_reply, grid.single_server()), (Some(3), Some(Node(1))));
+    assert_eq!((grid.rows_before_reply, grid.single_server()), (Some(2), Some(Node(1))));
     assert_eq!(
         grid.conclusion.unwrap(),
         "Wherever the power fails, no acknowledged write is lost."
@@ -84,9 +83,9 @@ fn write_on_one_server_has_the_rows_of_a_wal_append_and_a_commit() {
 #[test]
 fn write_without_the_wal_fsync_is_lost_only_after_its_reply() {
     let grid = grid(WRITE, "wal");
-    assert_eq!(grid.first_failure(), Some((3, CrashMode::Lost)), "{:#?}", lines(&grid));
+    assert_eq!(grid.first_failure(), Some((2, CrashMode::Lost)), "{:#?}", lines(&grid));
     assert_eq!(
-        grid.cell((3, CrashMode::Lost)).unwrap().sentence,
+        grid.cell((2, CrashMode::Lost)).unwrap().sentence,
         "Without the WAL's fsync, the client has OK, and pet=dog is gone after the restart."
     );
     assert!(
@@ -197,7 +196,8 @@ fn skipped_fsyncs_stay_off_after_a_reload_until_they_are_switched_on() {
 
 #[test]
 fn servers_whose_logs_diverge_are_reported_as_stuck() {
-    let source = "cluster etcd nodes=3 seed=42 tick=50ms latency=6ms..18ms\n2s put pet cat\n3s put pet dog\n";
+    let source = "cluster etcd nodes=3 seed=42 tick=50ms latency=6ms..18ms\n2s put pet cat\n\
+                  2.5s skip-sync wal\n2.5s put pet cow\n3s put pet dog\n";
     let mut test = begin(source, &skipping("wal"));
     let mut failures = std::iter::from_fn(|| test.advance()).filter_map(|run| run.failure);
     assert!(failures.any(|failure| failure.ends_with("runs, but never serves clients again.")));

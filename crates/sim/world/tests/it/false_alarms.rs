@@ -146,13 +146,23 @@ fn full_disk_explains_a_failed_repair_of_a_torn_record() {
     assert!(crate::support::transcript(text).contains("failed to repair WAL"));
 }
 
-/// Real ZooKeeper 3.8.0 starts from the first run's files too, and has the same state. In the second run, the power
-/// fails in the step that rolls the log.
+/// In the second run, the power fails in the step that rolls the log.
 #[test]
 fn zookeeper_may_replay_a_new_log_file_after_a_power_cut_took_the_end_of_the_old_one() {
-    let text = include_str!("../../../../../www/scenarios/zookeeper-restless.scn");
-    for (seed, gap) in [("seed=1002208 ", "up to 0x147"), ("seed=7007144 ", "up to 0x181")] {
-        let world = assert_holds(&text.replace("seed=1 ", seed), &[Invariant::W1]);
+    for (seed, lines, gap) in [
+        (
+            10,
+            "2.8s load put key=k/{0..9} value=16B rate=200/s for=300ms\n3s crash n1 torn",
+            "up to 0x21",
+        ),
+        (
+            23,
+            "0.8s load put key=k/{0..2} value=16B rate=200/s for=600ms\n0.9s crash n1 torn at disk-operation 7",
+            "up to 0x12",
+        ),
+    ] {
+        let cluster = format!("cluster zookeeper nodes=1 seed={seed} sync=20ms..40ms snapCount=10");
+        let world = assert_holds(&format!("{cluster}\n{lines}\n4s restart n1\n"), &[Invariant::W1]);
         let reasons: Vec<_> = world.checks().results().inconclusive_invariants().collect();
         let [(Invariant::Z1, reason)] = reasons[..] else { panic!("{reasons:?}") };
         assert!(reason.contains(gap), "{reason}");

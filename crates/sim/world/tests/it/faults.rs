@@ -88,7 +88,7 @@ fn crash_and_recover(seed: u64) -> (Witness, World) {
     let target = ["n1", "n2", "n3", "leader", "all"][usize::try_from(seed % 5).expect("small")];
     let mut world = world(&format!(
         "cluster etcd nodes=3 seed={seed} segment=16KB\n\
-         0s load put key=k/{{0..9}} value=700B rate=100/s for=5s\n\
+         0s load put key=k/{{0..9}} value=2KB rate=100/s for=5s\n\
          2s crash {target}{torn} at disk-operation {operation}\n\
          3.5s crash all{torn}\n\
          4s restart all\n"

@@ -176,7 +176,8 @@ const CHAOS: &str = include_str!("../../../../../www/scenarios/chaos.scn");
 
 #[test]
 fn a_healthy_cluster_keeps_its_promises_of_watches_leases_and_pages_in_chaos() {
-    for seed in [1, 2, 3] {
+    // Not every seed exercises L5.
+    for seed in [3, 4, 5] {
         let mut chaos = Scenario::parse(CHAOS).expect("it is a scenario");
         chaos.cluster.seed = seed;
         let mut world = World::of_scenario(&chaos);

@@ -24,6 +24,14 @@ const GOLDEN: [&str; 1] = [
 /// replay for as long as there are links.
 const GOLDEN_RUNS: &str = include_str!("../links.txt");
 
+/// Those runs had simpler disk operations than the real servers. Each row has the fingerprint that was shared, and the
+/// events and the fingerprint of the corrected run.
+const CORRECTED: [(&str, &str, &str); 3] = [
+    ("ce73e8fb4d922500", "6598", "a8c2cfa0012cf343"),
+    ("348ce3e2e2d71204", "18033", "50a6b5bb06249dc7"),
+    ("a39034881168f3f7", "23279", "44e2692e9757e99a"),
+];
+
 fn link() -> Link {
     let scenario = Scenario::parse(TEXT).expect("it is right");
     Link {
@@ -57,17 +65,36 @@ fn golden_links_of_version_1_open() {
 }
 
 #[test]
-fn golden_links_replay_to_the_run_that_was_shared() {
+fn golden_links_replay_to_the_run_that_was_shared_or_have_a_notice() {
     for line in GOLDEN_RUNS.lines() {
         let [events, fingerprint, link] = line.split(' ').collect::<Vec<_>>()[..] else {
             panic!("not a golden run: {line}");
         };
-        let scenario = Link::decode(link).expect("it opened when it was shared").scenario;
+        let link = Link::decode(link).expect("it opened when it was shared");
+        let corrected = CORRECTED.iter().find(|row| row.0 == fingerprint);
+        assert_eq!(link.notice().is_some(), corrected.is_some(), "{line}");
+        let (events, fingerprint) = corrected.map_or((events, fingerprint), |row| (row.1, row.2));
+        let scenario = link.scenario;
         let mut world = World::of_scenario(&scenario);
         world.run_scenario(&scenario, scenario.ends_ns(), &mut |_| {});
         let replayed = (world.event().to_string(), format!("{:016x}", world.fingerprint()));
         assert_eq!(replayed, (events.to_owned(), fingerprint.to_owned()), "{scenario}");
     }
+}
+
+#[test]
+fn link_has_a_notice_if_it_was_made_with_other_disk_operations() {
+    let notice = |engine: &str, setting: &str| {
+        let scenario = Scenario::parse(&format!("cluster etcd {setting}")).expect("it is right");
+        let link = Link { engine: engine.to_owned(), scenario, fingerprint: None, ..link() };
+        link.notice().map(phrase::Phrase::into_english).unwrap_or_default()
+    };
+    assert!(notice("quorarium/0.8.0", "").ends_with("The replay may differ."));
+    assert!(notice("quorarium/0.8.0", "upstream-io=false").ends_with("The replay may differ."));
+    assert_eq!(notice("quorarium/0.8.0", "upstream-io=true"), "");
+    assert_eq!(notice("quorarium/0.10.0", ""), "");
+    assert_eq!(notice(sim::link::ENGINE, ""), "");
+    assert!(notice(sim::link::ENGINE, "upstream-io=false").contains("is ignored"));
 }
 
 #[test]

@@ -78,7 +78,7 @@ fn an_idle_zookeeper_finishes_its_snapshot_and_run_counts_the_writes_during_it()
     let Some(text) = report("zookeeper-snapshot.scn") else { return };
     let printed = transcript(&text);
     // The operator asks for this snapshot, a second after the load has ended.
-    assert!(printed.contains("n1 reads snapshot.8d5"), "{printed}");
+    assert!(printed.contains("n1 reads snapshot.8e7"), "{printed}");
     let (_, rest) = printed.split_once("(the longest took ").expect(&printed);
     let (longest, rest) = rest.split_once("); transactions applied during them: ").unwrap();
     assert!(

@@ -142,7 +142,7 @@ fn zookeeper_files(settings: &str) -> (usize, usize) {
 fn size_limits_of_zookeeper_roll_the_log_with_or_without_a_snapshot() {
     assert_eq!(zookeeper_files(""), (1, 1));
     assert_eq!(zookeeper_files("snapSizeLimitInKb=-1 txnLogSizeLimitInKb=-1"), (1, 1));
-    for others in ["", "upstream-io=true", "forceSync=no", "nodes=3"] {
+    for others in ["", "forceSync=no", "nodes=3"] {
         let (logs, snapshots) = zookeeper_files(&format!("txnLogSizeLimitInKb=2048 {others}"));
         assert_eq!((logs, snapshots), (5, zookeeper_files(others).1), "{others}");
     }

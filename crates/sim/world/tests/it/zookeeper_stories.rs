@@ -20,7 +20,11 @@ impl Story {
     fn new(name: &str) -> Story {
         let folder = if name.starts_with("released/") { "tests" } else { "../../../www/scenarios" };
         let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("{folder}/{name}.scn"));
-        Story(Timeline::new(world(&std::fs::read_to_string(path).unwrap())), Viewer::new())
+        Story::of_text(&std::fs::read_to_string(path).unwrap())
+    }
+
+    fn of_text(text: &str) -> Story {
+        Story(Timeline::new(world(text)), Viewer::new())
     }
 
     fn world(&self) -> &World {
@@ -147,7 +151,10 @@ fn the_fuzzy_snapshot_is_being_written_when_the_node_is_created() {
 
 #[test]
 fn a_torn_log_shows_where_it_ends_for_the_server_and_what_follows() {
-    let mut story = Story::new("released/zookeeper-torn-tail");
+    // The released text was timed for a server that synced its two log files at once.
+    let released = include_str!("../released/zookeeper-torn-tail.scn");
+    let text = released.replace("\n2.997s ", "\n3.03s ").replace("\n3s ", "\n3.035s ");
+    let mut story = Story::of_text(&text);
     let (_, inside) = story.at("written but not synced");
     assert_eq!(inside.tree.zxid, 0x32c, "a server responds only to what it has applied");
     assert!(records(story.0.shown(), 1).iter().all(|row| row.synced == (row.index <= Some(0x32c))));
@@ -156,10 +163,10 @@ fn a_torn_log_shows_where_it_ends_for_the_server_and_what_follows() {
     let (gap, rows) = (gap.unwrap(), records(story.0.shown(), 1));
     assert_eq!((&*gap.piece.kind, gap.crc_ok), ("length 0", false));
     let (before, after) = rows.split_at(rows.iter().position(|row| *row == gap).unwrap());
-    assert_eq!((before.last().unwrap().index, after[1].index), (Some(0x32c), Some(0x32e)));
+    assert_eq!((before.last().unwrap().index, after[1].index), (Some(0x32c), Some(0x32f)));
     assert!(before.iter().all(|row| row.piece.damage.is_none()));
     assert!(after.iter().all(|row| row.piece.damage.is_some()));
-    assert_eq!(after.iter().filter(|row| row.piece.kind == "torn").count(), 2);
+    assert_eq!(after.iter().filter(|row| row.piece.kind == "torn").count(), 4);
     assert_eq!(logged(&story).last(), Some(&0x32c));
 
     let steps = story.boot_steps("replays the log up to 0x32c");

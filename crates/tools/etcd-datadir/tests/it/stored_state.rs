@@ -54,8 +54,8 @@ fn with_complete_wals() -> Vec<Vec<DataFile>> {
     lab.ticks(100);
     let learner = MemberAdd { peer_urls: vec!["http://n4:2380".into()], is_learner: true };
     lab.call(leader, Request::MemberAdd(learner)).unwrap();
-    let listed = DataDir::from_disk(&lab.machines[leader].disk, "/var/lib/etcd").unwrap().inspect();
-    let id = listed.members.unwrap().iter().find(|member| member.is_learner).unwrap().id;
+    let cluster = lab.view(leader).cluster().unwrap();
+    let id = cluster.members().find(|member| member.is_learner).unwrap().id;
     lab.call(leader, Request::MemberRemove { id }).unwrap();
     lab.call(leader, Request::LeaseGrant(LeaseGrant { id: 7, ttl: 3600 })).unwrap();
     for number in 0..80 {

@@ -15,7 +15,6 @@ use zookeeper::server::ClientMessage;
 /// Fills in the ZooKeeper settings that the scenario does not set.
 pub(crate) fn set_defaults(scenario: &mut Scenario) {
     let Settings::Zookeeper(mut settings) = scenario.cluster.engine.clone() else { return };
-    settings.upstream_io.get_or_insert(true);
     // A client that passes here must not fail on a real server with default settings.
     settings.extended_types.get_or_insert_with(|| creates_ttl_node(scenario));
     if settings.is_reconfig_enabled {

@@ -379,7 +379,7 @@ fn repair(
 fn options(config: &ServerConfig) -> WalOptions {
     WalOptions {
         segment_bytes: config.segment_bytes,
-        is_buffered: config.has_upstream_io,
+        is_buffered: true,
         skips_overwrites: config.skips_overwrites(),
         bugs: config.bugs,
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::lab::Lab;
 use crate::request::Request;
-use crate::server::ServerEvent;
+use crate::server::{Input, ServerEvent};
 
 #[test]
 fn acknowledged_writes_survive_a_power_cut_of_everything() {
@@ -151,6 +151,12 @@ pub(super) fn log_end(lab: &Lab, node: usize) -> (String, u64) {
     (format!("/var/lib/etcd/member/wal/{segment}"), end)
 }
 
+/// Shuts a server down, so that its log ends with the buffered commit index. Tearing that record loses no entry.
+pub(super) fn shut_down(lab: &mut Lab, node: usize) {
+    lab.input(node, Input::Stop);
+    lab.ticks(2);
+}
+
 #[test]
 fn a_torn_end_is_repaired_once() {
     let mut lab = Lab::new(3);
@@ -158,6 +164,7 @@ fn a_torn_end_is_repaired_once() {
     let victim = (leader + 1) % 3;
     lab.put(leader, "a", "1").unwrap();
     let (path, end) = log_end(&lab, victim);
+    shut_down(&mut lab, victim);
     lab.power_cut(victim, true);
     let file = lab.machines[victim].disk.open(&path).unwrap();
     lab.machines[victim].disk.set_len(file, end - 3).unwrap();

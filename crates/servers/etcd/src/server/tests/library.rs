@@ -1,6 +1,6 @@
 //! The documented API of `quorarium-core` has its own recovery. It must read a crashed disk as a server does.
 
-use quorarium_core::{Recovered, Store, Wal};
+use quorarium_core::{Error, Recovered, Store, Wal};
 use raft::Storage as _;
 
 use super::lab::Lab;
@@ -25,7 +25,7 @@ fn work(lab: &mut Lab, victim_offset: usize, operations: u32) -> usize {
     let leader = lab.elect();
     let victim = (leader + victim_offset) % 3;
     lab.machines[victim].disk.arm_crash(operations);
-    for number in 0..24 {
+    for number in 0..28 {
         match number {
             8 => _ = lab.cut_off.insert(victim),
             20 => lab.cut_off.clear(),
@@ -42,8 +42,15 @@ fn work(lab: &mut Lab, victim_offset: usize, operations: u32) -> usize {
 }
 
 /// Returns whether the library has repaired the log, and whether the server has installed a received database.
-fn compare(lab: &mut Lab, node: usize) -> [bool; 2] {
+fn compare(lab: &mut Lab, node: usize, is_torn: bool) -> [bool; 2] {
     let disk = &mut copy(&lab.machines[node].disk);
+    // A server writes its buffered hard state before the next entries. The library ends each call with a hard state, so
+    // it takes such a write for two calls, and cuts a torn one only on request.
+    if is_torn
+        && matches!(Wal::open(&mut copy(&lab.machines[node].disk), MEMBER), Err(Error::Damaged(_)))
+    {
+        Wal::repair(disk, MEMBER).unwrap();
+    }
     let (_, Recovered { snapshot, entries, hard_state, repairs, .. }) =
         Wal::open(disk, MEMBER).unwrap();
     let snapshot = snapshot.unwrap_or_default();
@@ -94,7 +101,7 @@ fn library_and_server_recover_the_same_state_after_each_power_cut() {
                 lab.machines[victim].disk = stopped.clone();
                 lab.power_cut_to(victim, &mut |_| survives.next() == Some(&true));
                 println!("server {victim}, {operations} operations, {pattern:?}");
-                let found = compare(&mut lab, victim);
+                let found = compare(&mut lab, victim, pattern.len() > 1);
                 (crashes, seen) = (crashes + 1, [seen[0] | found[0], seen[1] | found[1]]);
             }
         }

@@ -1,6 +1,6 @@
 //! Tests the startup steps that `Server::recovery` reports.
 
-use super::crashes::{log_end, rotten_leader};
+use super::crashes::{log_end, rotten_leader, shut_down};
 use super::lab::Lab;
 use crate::server::{BootStep, Server, ServerEvent};
 
@@ -47,6 +47,7 @@ fn a_torn_end_is_told_once_with_what_was_cut() {
     let leader = lab.elect();
     lab.put(leader, "a", "1").unwrap();
     let (path, end) = log_end(&lab, leader);
+    shut_down(&mut lab, leader);
     lab.power_cut(leader, true);
     let file = lab.machines[leader].disk.open(&path).unwrap();
     lab.machines[leader].disk.set_len(file, end - 3).unwrap();

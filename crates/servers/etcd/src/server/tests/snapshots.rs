@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use disk::{Disk, Unsynced};
 
+use super::crashes::shut_down;
 use super::lab::{Lab, Stream};
 use crate::request::{Compact, LogRefusal, LogWork, Reply, Request, RequestError};
 use crate::server::{Dropped, DroppedBy, Effects, Input, Server, ServerConfig, ServerEvent};
@@ -268,6 +269,8 @@ fn a_boot_from_snapshot_and_log_gives_the_state_of_a_full_replay() {
     lab.call(leader, Request::Compact(Compact { revision: 20, physical: false })).unwrap();
     put_many(&mut lab, leader, 50..60);
     lab.ticks(2);
+    // Otherwise the database would be ahead of the log's commit index.
+    shut_down(&mut lab, leader);
     lab.power_cut(leader, true);
     let mut disk = lab.machines[leader].disk.clone();
     let (from_snapshot, events) = alone(&lab.configs[leader], &mut disk.clone());
@@ -367,6 +370,7 @@ fn a_torn_log_behind_a_backend_that_a_boot_puts_in_place_is_repaired() {
     lab.put(leader, "a", "1").unwrap();
     let (segment, end) = lab.view(lagging).wal().unwrap().tail();
     let segment = format!("{WAL}/{segment}");
+    shut_down(&mut lab, lagging);
     let mut all_but_names = |thing| !matches!(thing, Unsynced::Name { .. });
     lab.power_cut_to(lagging, &mut all_but_names);
     let disk = &mut lab.machines[lagging].disk;

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use disk::Unsynced;
 use rand_chacha::ChaCha8Rng;
 use rand_core::{Rng as _, SeedableRng as _};
 use zookeeper::request::{CreateMode, Request, Write};
@@ -87,9 +88,16 @@ impl Run {
     }
 }
 
+/// Whether a power cut has lost a sector and kept the next one.
+fn has_hole(fates: &[(Unsynced, bool)]) -> bool {
+    fates.iter().any(|fate| {
+        let &(Unsynced::Sector { file, sector }, false) = fate else { return false };
+        fates.contains(&(Unsynced::Sector { file, sector: sector + 1 }, true))
+    })
+}
+
 #[test]
 fn answered_writes_survive_a_power_cut_at_any_operation_of_the_disk() {
-    let mut refused = 0;
     for seed in 0..300 {
         let lab = Lab::with(|config| {
             config.snapshot_count = 12;
@@ -108,20 +116,27 @@ fn answered_writes_survive_a_power_cut_at_any_operation_of_the_disk() {
                 run.write(client, number);
             }
             run.confirm();
-            let random = &mut run.random;
-            run.lab.power_cut(&mut |_| random.next_u32().is_multiple_of(2));
+            let before = run.lab.disk.clone();
+            let mut fates = Vec::new();
+            run.lab.power_cut(&mut |thing| {
+                let survives = run.random.next_u32().is_multiple_of(2);
+                fates.push((thing, survives));
+                survives
+            });
             run.lab.is_slow = false;
             run.lab.messages.clear();
             run.lab.pass_ms(100);
             run.lab.boot();
             // A record whose middle is missing looks like damage, and ZooKeeper rejects it too.
             if run.lab.died_of.as_ref().is_some_and(|fatal| fatal.reason.contains("CRC check")) {
-                refused += 1;
-                break;
+                assert!(has_hole(&fates), "{seed}, {life}: {fates:?}");
+                // The hole must be in data that nobody was promised.
+                run.lab.disk = before;
+                run.lab.power_cut(&mut |_| false);
+                run.lab.boot();
             }
             assert!(run.lab.is_serving(), "{seed}, {life}: {:?}", run.lab.died_of);
             run.check((seed, life));
         }
     }
-    assert!(refused <= 1, "{refused} logs cannot be read");
 }

@@ -551,8 +551,10 @@ mod tests {
         shadow.durable = shadow.log.clone();
         shadow.durable.truncate(last - 1);
         assert!(shadow.recover(machine).holds);
-        // The last commit index is only in the machine's page cache.
+        // A part of the log is only in the machine's page cache.
         let mut disk = machine.disk.clone();
+        let file = disk.open(&machine.log_file(0).expect("it has a log")).expect("it is there");
+        disk.write(file, 0, &[0xff]).expect("the disk works");
         shadow.settle(&disk);
         assert_eq!(shadow.durable.last_index(), last - 1);
         disk.flush_page(&machine.log_file(0).expect("it has a log"), 0).expect("the disk works");

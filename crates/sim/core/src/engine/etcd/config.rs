@@ -29,7 +29,6 @@ fn flags(spec: &ClusterSpec, config: ServerConfig) -> ServerConfig {
     let own = spec.engine.etcd();
     ServerConfig {
         has_auth: own.has_auth,
-        has_upstream_io: own.upstream_io == Some(true),
         limits: own.limits,
         strict_reconfig_check: own.strict_reconfig_check,
         election_ticks: spec.election_ticks,

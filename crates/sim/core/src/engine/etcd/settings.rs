@@ -119,9 +119,6 @@ pub struct Settings {
     pub limits: Limits,
     /// Whether a server rejects a membership change that could cause quorum loss (`--strict-reconfig-check`).
     pub strict_reconfig_check: bool,
-    /// `upstream-io`: whether the servers follow the real server's disk operations more closely than released runs did;
-    /// false if it is not set.
-    pub upstream_io: Option<bool>,
 }
 
 impl Default for Settings {
@@ -149,7 +146,6 @@ impl Default for Settings {
             has_auth: false,
             limits: Limits::default(),
             strict_reconfig_check: true,
-            upstream_io: None,
         }
     }
 }
@@ -190,7 +186,6 @@ pub(super) const KEYS: &[&str] = &[
     "max-request-bytes",
     "auth-token-ttl",
     "strict-reconfig-check",
-    "upstream-io",
 ];
 
 pub(super) const USAGE: &str = "cluster etcd nodes=N [members=N|N..N] seed=N [tick=T] \
@@ -200,7 +195,7 @@ pub(super) const USAGE: &str = "cluster etcd nodes=N [members=N|N..N] seed=N [ti
                                 [initial-corrupt-check=true|false] [corrupt-check-time=T] [compact-hash-check-time=T] [watch-progress=T] [lease-checkpoint=T] [auto-compaction=T|REVISIONS] \
                                 [auto-compaction-mode=periodic|revision] [auto-compaction-retention=N|T] [quota-backend-bytes=N|SIZE] [snapshot-catchup-entries=N] \
                                 [auth-token=simple] [confirm-leases=true|false] [max-txn-ops=N] [max-request-bytes=SIZE] \
-                                [auth-token-ttl=T] [strict-reconfig-check=true|false] [upstream-io=true|false]";
+                                [auth-token-ttl=T] [strict-reconfig-check=true|false]";
 
 impl Settings {
     /// Whether all servers use pre-vote; `None` if each startup draws the flag.
@@ -256,7 +251,6 @@ impl Flags for Settings {
             "auth-token-ttl" => self.limits.token_ttl_ns = value.time_from(SECOND_NS)?,
             "strict-reconfig-check" => self.strict_reconfig_check = yes_or_no(value)?,
             "initial-corrupt-check" => self.initial_corrupt_check = yes_or_no(value)?,
-            "upstream-io" => self.upstream_io = Some(yes_or_no(value)?),
             "confirm-leases" => self.confirms_leases = Some(yes_or_no(value)?),
             "corrupt-check-time" => {
                 self.corrupt_check_ns = Some(value.time_from(CORRUPT_CHECK_NS_MIN)?);
@@ -345,7 +339,6 @@ impl Flags for Settings {
             ("max-request-bytes", print_size(self.limits.request_bytes as u64)),
             ("auth-token-ttl", print_time(self.limits.token_ttl_ns)),
             ("strict-reconfig-check", self.strict_reconfig_check.to_string()),
-            ("upstream-io", self.upstream_io.map(|one| one.to_string()).unwrap_or_default()),
         ]
     }
 

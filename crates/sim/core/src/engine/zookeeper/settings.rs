@@ -61,9 +61,6 @@ pub struct Settings {
     pub start_time_ms: Option<u64>,
     /// `containerCheckInterval`: how often expired containers and TTL nodes are deleted; one minute if it is not set.
     pub container_check_ns: Option<u64>,
-    /// `upstream-io`: whether the servers follow the real server's disk operations more closely than released runs did;
-    /// false if it is not set.
-    pub upstream_io: Option<bool>,
 }
 
 impl Default for Settings {
@@ -93,7 +90,6 @@ impl Default for Settings {
             extended_types: None,
             start_time_ms: None,
             container_check_ns: None,
-            upstream_io: None,
         }
     }
 }
@@ -130,7 +126,6 @@ pub(super) const KEYS: &[&str] = &[
     "extendedTypesEnabled",
     "startTime",
     "containerCheckInterval",
-    "upstream-io",
 ];
 
 pub(super) const USAGE: &str = "cluster zookeeper [nodes=N] [members=N] [seed=N] [observers=N] [tickTime=T] \
@@ -140,7 +135,7 @@ pub(super) const USAGE: &str = "cluster zookeeper [nodes=N] [members=N] [seed=N]
                                 [forceSync=true|false] [syncSnapshots=true|false] [enforceQuota=true|false] \
                                 [commitLogCount=N] [reconfigEnabled=true|false] [skipACL=true|false] \
                                 [clientAddresses=true|false] [extendedTypesEnabled=true|false] [startTime=MILLISECONDS] \
-                                [containerCheckInterval=T] [superDigest=USER:DIGEST] [upstream-io=true|false]";
+                                [containerCheckInterval=T] [superDigest=USER:DIGEST]";
 
 /// Every server of an election talks to every other one, and real ensembles seldom have more than seven voters.
 pub(super) const NODES_MAX: u32 = 25;
@@ -171,7 +166,6 @@ impl Settings {
             snapshot_log_bytes: self.snapshot_log_bytes,
             log_file_bytes_max: self.log_file_bytes_max,
             syncs_snapshots: self.syncs_snapshots,
-            has_upstream_io: self.upstream_io == Some(true),
             force_sync: self.force_sync,
             enforces_quota: self.enforces_quota,
             skips_acl: self.skips_acl,
@@ -299,7 +293,6 @@ impl Flags for Settings {
                 self.commit_log_count = small(value.number_in(1, COMMIT_LOG_COUNT_MAX, what)?);
             }
             "reconfigEnabled" => self.is_reconfig_enabled = yes_or_no(value)?,
-            "upstream-io" => self.upstream_io = Some(yes_or_no(value)?),
             "clientAddresses" => self.stores_client_addresses = Some(yes_or_no(value)?),
             "extendedTypesEnabled" => self.extended_types = Some(yes_or_no(value)?),
             "startTime" => {
@@ -349,7 +342,6 @@ impl Flags for Settings {
             ("extendedTypesEnabled", flag(self.extended_types)),
             ("startTime", self.start_time_ms.map(|ms| ms.to_string()).unwrap_or_default()),
             ("containerCheckInterval", time(self.container_check_ns)),
-            ("upstream-io", flag(self.upstream_io)),
         ]
     }
 

@@ -295,8 +295,7 @@ fn claims_of_a_log_compaction_without_a_file_are_told_once_per_action() {
 
 #[test]
 fn claims_of_a_kept_segment_name_the_entry_that_a_snapshot_must_pass() {
-    let mut reader =
-        Reader::of_leader("cluster etcd nodes=1 seed=1 segment=4KiB max-wals=1 upstream-io=true");
+    let mut reader = Reader::of_leader("cluster etcd nodes=1 seed=1 segment=4KiB max-wals=1");
     reader.says(&[&format!("put long {}", "x".repeat(5_000))]);
     let snapshot = |reader: &mut Reader| reader.says(&["put pet cat", "snapshot take n1"]);
     assert_says(&snapshot(&mut reader), &["keeps 0-0.wal until it has a snapshot after entry 6,"]);

@@ -91,9 +91,7 @@ fn cluster(random: &mut ChaCha8Rng, seed: u64) -> String {
 
 /// Returns a preset as an earlier release has stored it.
 fn as_released(text: &str) -> String {
-    text.replace(" upstream-io=true", "")
-        .replace(" max-wals=2 max-snapshots=2", "")
-        .replace("segment=32KiB", "segment=1MB")
+    text.replace(" max-wals=2 max-snapshots=2", "").replace("segment=32KiB", "segment=1MB")
 }
 
 impl User {

@@ -11,12 +11,7 @@ pub(super) fn named(name: &str) -> &'static Case {
 }
 
 fn sweep(case: &Case, nodes: u32, only: Option<Node>) {
-    for setting in ["\n", " upstream-io=true\n"] {
-        sweep_text(case, &case.text(nodes).replacen('\n', setting, 1), nodes, only);
-    }
-}
-
-fn sweep_text(case: &Case, text: &str, nodes: u32, only: Option<Node>) {
+    let text = &case.text(nodes);
     let is_first_start = case.name.ends_with("first start");
     let may_tear = is_first_start && nodes > 1;
     let grid = finished(text, &CrashOptions { only, skipped: None }, |run| {
@@ -72,7 +67,8 @@ fn sweep_among_other_writes_finds_nothing() {
         "etcd nodes=1 auto-compaction=1s; 2s put a 1; 3s put a 2",
         "etcd nodes=1; 1s put a 1; 1s put b 1; 2s del b; 2s put b 2",
         "etcd nodes=1; 1s put a 1; 1s put b 1; 2s del a c; 2s put b 2",
-        "etcd nodes=3; 3s put a 1; 4s kill all; 5s restart n1 force-new-cluster",
+        // `kill` loses the commit index, and 3.4 then drops entries that its database has applied (#20055).
+        "etcd nodes=3 version=3.5.30; 3s put a 1; 4s kill all; 5s restart n1 force-new-cluster",
         "etcd nodes=1; 2s put a 1; 3s disk fail-sync n1; 3s put a 2",
         "zookeeper; 2s create /a 1; 3s disk full n1; 4s set /a 2",
         "zookeeper nodes=3; 2s create /a 1; 3s isolate leader; 3100ms on leader set /a 2",

@@ -9,8 +9,7 @@ use sim_tools::tasks::plan;
 use crate::support::{run_for, typed, world};
 
 const ETCD: &str = include_str!("../../../../../../www/scenarios/first-visit.scn");
-const ZOOKEEPER: &str =
-    "cluster zookeeper seed=42 tick=500ms latency=6ms..18ms sync=2ms..8ms upstream-io=true";
+const ZOOKEEPER: &str = "cluster zookeeper seed=42 tick=500ms latency=6ms..18ms sync=2ms..8ms";
 const ENSEMBLE: &str = "snapCount=100 commitLogCount=50 reconfigEnabled=true superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU=";
 
 pub(crate) fn etcd(nodes: u32) -> String {

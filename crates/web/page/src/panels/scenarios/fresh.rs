@@ -179,8 +179,7 @@ mod tests {
         let small = choose(&Chosen::first(0), "auto-compaction", "1h");
         for (version, snapshot_count) in [("3.6.14", 10_000), ("3.5.33", 100_000)] {
             let real = cluster(&choose(&small.with(SCALE, "real"), "version", version));
-            let line =
-                format!("cluster etcd version={version} auto-compaction=1h upstream-io=true");
+            let line = format!("cluster etcd version={version} auto-compaction=1h");
             let default = Scenario::parse(&line).expect("a cluster").cluster;
             assert_eq!((&real.engine, real.tick_ns), (&default.engine, default.tick_ns));
             assert_eq!(real.engine.etcd().snapshot_count, snapshot_count);
