@@ -39,6 +39,8 @@ pub enum Event {
     Kind(RunKind),
     /// The simulated release from now on, because the open branch has other settings.
     Version(Option<String>),
+    /// A warning that the open run differs from what was written, shared or saved.
+    Notice(Phrase),
     /// The user's first change has saved the open run as a copy. This stored session was the user's cluster before.
     Copied(Option<SessionId>),
     /// A session has opened. Its frames follow.

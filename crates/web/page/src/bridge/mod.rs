@@ -347,6 +347,7 @@ impl Inner {
             Event::Engine { .. }
             | Event::Kind(_)
             | Event::Version(_)
+            | Event::Notice(_)
             | Event::Copied(_)
             | Event::Opened(_)
             | Event::Timeline { .. }

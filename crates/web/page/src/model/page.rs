@@ -81,6 +81,8 @@ pub(crate) struct Page {
     pub(crate) entry: Option<web_protocol::Entry>,
     /// How the session opened. Cleared when the user dismisses the notice.
     pub(crate) opening: Option<Opening>,
+    /// The worker's warning about the open run, until the user dismisses it.
+    pub(crate) notice: Option<Phrase>,
     /// Why the last action was rejected. Cleared when the user dismisses the notice.
     pub(crate) refusal: Option<Phrase>,
     /// Why a file that the layout needs could not be downloaded.
@@ -155,6 +157,7 @@ impl Default for Page {
             dismissed: Set::new(),
             entry: None,
             opening: None,
+            notice: None,
             refusal: None,
             missing: None,
             selected: None,
@@ -299,6 +302,7 @@ impl Page {
                 self.refusal = Some(why);
             }
             PageEvent::Dismiss(reminder) => _ = self.dismissed.insert(reminder),
+            PageEvent::NoticeRead => self.notice = None,
             PageEvent::RefusalRead => self.refusal = None,
             PageEvent::Go(layout) => self.go(layout),
             PageEvent::Loading(origin, step) => self.load(origin, step),

@@ -26,6 +26,10 @@ pub(crate) fn notices(actions: &Actions, page: &Page) -> Html {
     } else if !page.navigation.is_loading && !layout.is_list() {
         all.extend(page.storage.as_ref().map(|status| storage(actions, status)));
         all.extend(page.announced_opening().map(|began| opening(actions, began, page)));
+        if let Some(said) = &page.notice {
+            let read = dismiss(actions, || PageEvent::NoticeRead);
+            all.push(notice("undecided", with_code(&said.spoken()), read));
+        }
     }
     if let Some(scene) = page.scene.as_ref().filter(|_| layout == Layout::Workbench) {
         let told = || Some(narration(actions, scene.narration.as_ref()?, scene.playback.playing));

@@ -56,9 +56,13 @@ pub(super) fn encode_within(timeline: &Timeline, mut free_bytes: u64) -> (Vec<u8
     let mut curves = Vec::new();
     let mut omitted = Vec::new();
     for branch in timeline.branches().iter().filter(|branch| branch.id != on.id) {
-        let lines = scenario_of(branch.newest()).unwrap_or_default();
+        let bytes = branch.newest().file_bytes();
+        let lines = if branch.needs_disks() && bytes <= free_bytes {
+            String::new()
+        } else {
+            scenario_of(branch.newest()).unwrap_or_default()
+        };
         if lines.is_empty() {
-            let bytes = branch.newest().file_bytes();
             if bytes > free_bytes {
                 omitted.push(branch.id);
                 continue;

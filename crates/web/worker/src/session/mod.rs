@@ -11,6 +11,7 @@ mod timeline;
 use std::collections::VecDeque;
 
 use phrase::text;
+use sim_tools::timeline::{BranchId, Past};
 use web_protocol::{Command, Event, MemoryReason, RequestId, RunId, RunKind, StorageStatus};
 use web_store::{Slice, StoreError};
 
@@ -59,6 +60,8 @@ pub struct Session {
     persistence: Persistence,
     real_ns: u64,
     sent: Sent,
+    /// What was known about the run's past after the last turn.
+    past: Past,
     /// Whether the run has changed since the last frame.
     is_stale: bool,
     /// Whether the clock stands still, because nobody looks.
@@ -89,6 +92,7 @@ impl Session {
         Session {
             persistence: Persistence::new(place.into(), &run),
             sent: Sent { kind: run.kind(), version, ..Sent::default() },
+            past: run.timeline().past(),
             run: Box::new(run),
             real_ns: 0,
             is_stale: true,
@@ -360,12 +364,27 @@ impl Session {
         }
         self.follow_branch();
         self.execute_deferred();
+        self.follow_past();
         self.keep();
         self.show();
         self.send_status_in_time();
         if is_timeline_due {
             self.sent.timeline_ns = real_ns;
             self.send_timeline();
+        }
+    }
+
+    fn follow_past(&mut self) {
+        let past = self.run.timeline().past();
+        if std::mem::replace(&mut self.past, past) == past {
+            return;
+        }
+        // The resumed branch was left unchecked, and so stored as disks. Its lines also keep its earlier steps.
+        if past == Past::Same && self.run.branch() != BranchId(0) {
+            self.keep_branches();
+        }
+        if let Some(notice) = past.notice() {
+            self.say(Event::Notice(notice));
         }
     }
 

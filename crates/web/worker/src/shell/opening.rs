@@ -73,6 +73,9 @@ impl Shell {
             let run = Run::open(&scenario)?;
             self.park().await;
             self.visit_new(run);
+            if let Some(notice) = scenario.notice() {
+                self.say(&Event::Notice(notice));
+            }
         }
         Ok(Answer::Done)
     }
@@ -111,7 +114,7 @@ impl Shell {
 
     /// Opens a link's run, paused at its point in time, leaving the stored session untouched.
     async fn visit(self: &Rc<Self>, linked: Linked, text: String) -> Result<(), LinkRefusal> {
-        let Linked { run, caption, fingerprint } = linked;
+        let Linked { run, caption, fingerprint, notice } = linked;
         let mut session = Session::new(run, MemoryReason::Visiting);
         session.link = Some(text);
         self.put(session);
@@ -125,6 +128,9 @@ impl Shell {
             differs
         });
         self.staged(Opening::Link { differs, caption });
+        if !differs && let Some(notice) = notice {
+            self.say(&Event::Notice(notice));
+        }
         Ok(())
     }
 
@@ -387,6 +393,8 @@ struct Linked {
     caption: Caption,
     /// The fingerprint at the link's point in time, as its sender had it.
     fingerprint: Option<u64>,
+    /// Why the run may differ, although no fingerprint shows that.
+    notice: Option<Phrase>,
 }
 
 fn open_link(text: &str) -> Result<Linked, LinkRefusal> {
@@ -395,7 +403,7 @@ fn open_link(text: &str) -> Result<Linked, LinkRefusal> {
         return Err(LinkRefusal::TooLate(link.moment));
     }
     let (run, caption) = Run::of_link(&link).map_err(LinkRefusal::Challenge)?;
-    Ok(Linked { run, caption, fingerprint: link.fingerprint })
+    Ok(Linked { run, caption, fingerprint: link.fingerprint, notice: link.notice() })
 }
 
 #[derive(Debug, thiserror::Error, Say)]

@@ -3,6 +3,7 @@
 mod by_hand;
 mod console;
 mod playback;
+mod released;
 mod storage;
 mod terminal;
 
@@ -48,6 +49,7 @@ struct Tab {
     versions: Vec<Option<String>>,
     /// The kind, as the page has it.
     kind: RunKind,
+    notices: Vec<phrase::Phrase>,
     next_id: RequestId,
 }
 
@@ -72,6 +74,7 @@ impl Tab {
             shown_ns: 0,
             lines: Vec::new(),
             versions: Vec::new(),
+            notices: Vec::new(),
             next_id: 1,
         };
         tab.command(Command::Play { speed: Some(Speed { num: 1, den: 1 }) });
@@ -156,6 +159,7 @@ impl Tab {
                 Output::Say(Event::Timeline { .. } | Event::Opened(_)) => {}
                 Output::Say(Event::Kind(kind)) => self.kind = kind,
                 Output::Say(Event::Version(version)) => self.versions.push(version),
+                Output::Say(Event::Notice(notice)) => self.notices.push(notice),
                 Output::Say(Event::Console(lines)) => self.lines = lines,
                 Output::Say(other) => panic!("a session does not say {other:?}"),
                 Output::Show(bytes) => {

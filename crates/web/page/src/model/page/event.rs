@@ -119,6 +119,8 @@ pub(crate) enum PageEvent {
     Pick(Option<u64>),
     /// The user dismissed the notice about how the session opened.
     OpeningRead,
+    /// The user dismissed the worker's warning about the open run.
+    NoticeRead,
     /// A request was rejected, for this reason.
     Refused(Phrase),
     /// The user dismissed the notice about a rejected request.

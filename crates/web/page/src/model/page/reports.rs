@@ -31,6 +31,7 @@ impl Page {
             }
             Event::Kind(kind) => self.kind = kind,
             Event::Version(version) => self.version = version.map(Rc::from),
+            Event::Notice(notice) => self.notice = Some(notice),
             Event::Copied(previous) => {
                 self.copies =
                     Copies { is_open: true, own_cluster: self.copies.own_cluster.or(previous) };
@@ -123,6 +124,7 @@ impl Page {
             self.over_time = Choices::default();
             self.marked.clear();
             self.dismissed.clear();
+            self.notice = None;
             (self.selected, self.picked) = (None, None);
             self.console_mut().at = None;
             self.inspected = Inspected::new(self.inspected.tab);
