@@ -11,8 +11,8 @@ use crate::model::story::Trial;
 use crate::words;
 use web_protocol::Command;
 
-use super::notices::{dismiss, notice};
-use super::text::{ToHtml as _, around, button, with_code, within};
+use super::notice::{Notice, Tone};
+use super::text::{ToHtml as _, button, with_code, within};
 
 /// On the way to a step, the sentence says what to watch.
 pub(super) fn narration(actions: &Actions, story: &NarrationView, is_playing: bool) -> Html {
@@ -54,7 +54,8 @@ pub(super) fn narration(actions: &Actions, story: &NarrationView, is_playing: bo
         };
         buttons.push(button("", words::NEXT, actions.sending(next)));
     }
-    notice("story", around("span", "told", said), buttons.into_iter().collect())
+    let text = html! { <span class="told">{ for said }</span> };
+    html! { <Notice tone={Tone::Story} {text}>{ for buttons }</Notice> }
 }
 
 /// Draws a lesson's task. Its result stays hidden until the user asks for it.
@@ -73,15 +74,17 @@ pub(super) fn trial(actions: &Actions, Trial { task, sequel }: &Trial) -> Html {
         };
         button("", word, actions.clicking(move |actions| navigation::open(actions, sequel.clone())))
     });
-    let acts = html! {
-        <>
+    html! {
+        <Notice
+            tone={Tone::Story}
+            text={said}
+            on_dismiss={actions.changing(|| PageEvent::Try(None))}
+        >
             <details class="result">
                 <summary>{ words::TRY_RESULT.html() }</summary>
                 { with_code(words::story(&task.result)) }
             </details>
             { next }
-            { dismiss(actions, || PageEvent::Try(None)) }
-        </>
-    };
-    notice("story", said, acts)
+        </Notice>
+    }
 }

@@ -1,6 +1,6 @@
 //! Lines under the top bar: how the run was opened, trouble with storage, a long replay, a limit, a rejected action.
 
-use phrase::{Say as _, Text};
+use phrase::Say as _;
 use yew::prelude::*;
 
 use crate::actions::language::use_language;
@@ -13,33 +13,42 @@ use web_protocol::{Caption, Command, MemoryReason, Opening, StorageStatus};
 
 use super::cards::invariants::first_violation;
 use super::focus::use_kept_focus;
-use super::glyph::Icon;
 use super::narration::{narration, trial};
+use super::notice::{Button, Notice, Tone};
 
 /// Draws the notices, one below the other.
 pub(crate) fn notices(actions: &Actions, page: &Page) -> Html {
-    let (layout, mut all) = (page.navigation.layout, Vec::new());
+    let layout = page.navigation.layout;
+    let mut all = Vec::new();
     if page.navigation.recovery == Recovery::Open && layout == Layout::Workbench && page.visiting()
     {
-        let back = act(actions, words::crash_test::BACK, true, crash_test::go_back);
-        all.push(notice("plain", words::crash_test::watching(&page.navigation.verdict), back));
+        all.push(html! {
+            <Notice text={words::crash_test::watching(&page.navigation.verdict)}>
+                <Button
+                    word={words::crash_test::BACK}
+                    is_strong=true
+                    onclick={actions.clicking(crash_test::go_back)}
+                />
+            </Notice>
+        });
     } else if !page.navigation.is_loading && !layout.is_list() {
         all.extend(page.storage.as_ref().map(|status| storage(actions, status)));
         all.extend(page.announced_opening().map(|began| opening(actions, began, page)));
         if let Some(said) = &page.notice {
-            let read = dismiss(actions, || PageEvent::NoticeRead);
-            all.push(notice("undecided", with_code(&said.spoken()), read));
+            let on_dismiss = actions.changing(|| PageEvent::NoticeRead);
+            all.push(html! {
+                <Notice tone={Tone::Undecided} text={with_code(&said.spoken())} {on_dismiss} />
+            });
         }
     }
-    if let Some(scene) = page.scene.as_ref().filter(|_| layout == Layout::Workbench) {
-        let told = || Some(narration(actions, scene.narration.as_ref()?, scene.playback.playing));
-        all.extend(page.story.trial.as_ref().map(|task| trial(actions, task)).or_else(told));
-        all.extend(
-            scene
-                .playback
-                .replay_percent
-                .map(|percent| replay(actions, percent, scene.playback.is_running_ahead)),
-        );
+    if let Some(scene) = &page.scene
+        && layout == Layout::Workbench
+    {
+        let story = || Some(narration(actions, scene.narration.as_ref()?, scene.playback.playing));
+        all.extend(page.story.trial.as_ref().map(|task| trial(actions, task)).or_else(story));
+        if let Some(percent) = scene.playback.replay_percent {
+            all.push(replay(actions, percent, scene.playback.is_running_ahead));
+        }
         // A frame has no drawers.
         all.extend(page.is_embedded.then(|| first_violation(actions, page, scene)).flatten());
         if page.warns_of_deletion && matches!(page.storage, Some(StorageStatus::Persistent { .. }))
@@ -47,14 +56,16 @@ pub(crate) fn notices(actions: &Actions, page: &Page) -> Html {
             all.push(deletion_warning(actions));
         }
     }
-    let limit = page.scene.as_ref().and_then(|scene| scene.playback.limit);
-    all.extend(limit.map(|limit| notice("undecided", with_code(&limit.say().spoken()), html! {})));
+    if let Some(limit) = page.scene.as_ref().and_then(|scene| scene.playback.limit) {
+        all.push(
+            html! { <Notice tone={Tone::Undecided} text={with_code(&limit.say().spoken())} /> },
+        );
+    }
     all.extend(super::unsaved::notices(actions, page));
-    all.extend(
-        page.refusal
-            .as_ref()
-            .map(|why| notice("broken", why.html(), dismiss(actions, || PageEvent::RefusalRead))),
-    );
+    if let Some(why) = &page.refusal {
+        let on_dismiss = actions.changing(|| PageEvent::RefusalRead);
+        all.push(html! { <Notice tone={Tone::Broken} text={why.html()} {on_dismiss} /> });
+    }
     html! { <List notices={Html::from_iter(all)} /> }
 }
 
@@ -75,57 +86,43 @@ fn List(props: &ListProps) -> Html {
 fn replay(actions: &Actions, percent: u8, is_ahead: bool) -> Html {
     let what = if is_ahead { words::over_time::RUNNING } else { words::REPLAYING };
     // A screen reader follows the bar, and need not announce each number.
-    let progress = html! {
+    let text = html! {
         <label class="replay">
             { what.html() }
             <progress max="100" value={percent.to_string()} />
             <span aria-hidden="true">{ format!("{percent}%") }</span>
         </label>
     };
-    notice(
-        "plain",
-        progress,
-        act(actions, words::CANCEL, false, |actions| actions.send(Command::CancelReplay)),
-    )
+    html! {
+        <Notice {text}>
+            <Button word={words::CANCEL} onclick={actions.sending(Command::CancelReplay)} />
+        </Notice>
+    }
 }
 
 fn deletion_warning(actions: &Actions) -> Html {
-    let read = || {
+    let on_dismiss = actions.changing(|| {
         browser::end_warning();
         PageEvent::DeletionWarned(false)
-    };
-    notice(
-        "undecided",
-        words::SAFARI_DELETES,
-        html! { <>{ act(actions, words::SAVE, false, Actions::save) }{ dismiss(actions, read) }</> },
-    )
-}
-
-/// Draws a notice with its action buttons.
-pub(crate) fn notice(kind: &'static str, said: impl Into<Html>, acts: Html) -> Html {
+    });
     html! {
-        <div
-            class="notice"
-            data-kind={kind}
-            role={if kind == "broken" { "alert" } else { "status" }}
-        >
-            <p>{ said.into() }</p>
-            <div class="acts-inline">{ acts }</div>
-        </div>
+        <Notice tone={Tone::Undecided} text={words::SAFARI_DELETES.html()} {on_dismiss}>
+            <Button word={words::SAVE} onclick={actions.clicking(Actions::save)} />
+        </Notice>
     }
 }
 
 fn opening(actions: &Actions, opening: &Opening, page: &Page) -> Html {
     let Some(said) = words::opening(opening, page.kind) else { return html! {} };
-    let kind = match opening {
-        Opening::LinkRefused { .. } => "broken",
+    let tone = match opening {
+        Opening::LinkRefused { .. } => Tone::Broken,
         Opening::Recovered(recovery) | Opening::File(recovery)
             if recovery.damaged.is_empty() && !recovery.is_taken_over =>
         {
-            "agreed"
+            Tone::Agreed
         }
         Opening::Recovered(_) | Opening::File(_) | Opening::Link { differs: true, .. } => {
-            "undecided"
+            Tone::Undecided
         }
         Opening::New
         | Opening::Continued
@@ -133,32 +130,34 @@ fn opening(actions: &Actions, opening: &Opening, page: &Page) -> Html {
         | Opening::Resumed
         | Opening::Link { .. }
         | Opening::Directories(_)
-        | Opening::Waiting => "plain",
+        | Opening::Waiting => Tone::Plain,
     };
-    let acts = html! {
-        <>
-            if matches!(opening, Opening::Directories(booted) if booted.is_short) {
-                { act(actions, words::FORCE, false, force) }
-            }
-            { dismiss(actions, || PageEvent::OpeningRead) }
-        </>
+    // A story introduces itself.
+    let is_story = page.navigation.layout == Layout::Story;
+    let text = if let Opening::Link { caption, differs } = opening {
+        let said = (*differs || !is_story).then_some(said);
+        if said.is_none() && caption.title.is_empty() && caption.sentence.is_empty() {
+            return html! {};
+        }
+        html! { <>{ sender(caption) }{ said }</> }
+    } else {
+        said.into()
     };
-    let Opening::Link { caption, differs } = opening else { return notice(kind, said, acts) };
-    if page.navigation.layout == Layout::Story {
-        // A story introduces itself.
-        let has_words = *differs || !caption.title.is_empty() || !caption.sentence.is_empty();
-        return html! {
-            if has_words {
-                { notice(kind, html! { <>{ sender(caption) }{ differs.then_some(said) }</> }, acts) }
+    html! {
+        <Notice {tone} {text} on_dismiss={actions.changing(|| PageEvent::OpeningRead)}>
+            if matches!(opening, Opening::Link { .. }) && !is_story {
+                <Button word={words::FROM_BEGINNING} onclick={actions.clicking(play_again)} />
+            } else if matches!(opening, Opening::Directories(booted) if booted.is_short) {
+                <Button word={words::FORCE} onclick={actions.clicking(force)} />
             }
-        };
+        </Notice>
     }
-    let again = act(actions, words::FROM_BEGINNING, false, |actions| {
-        actions.go_to(0);
-        actions.send(Command::Play { speed: None });
-        actions.dispatch(PageEvent::OpeningRead);
-    });
-    notice(kind, html! { <>{ sender(caption) }{ said }</> }, html! { <>{ again }{ acts }</> })
+}
+
+fn play_again(actions: &Actions) {
+    actions.go_to(0);
+    actions.send(Command::Play { speed: None });
+    actions.dispatch(PageEvent::OpeningRead);
 }
 
 /// Draws the words of a link's sender, set apart from the page's own.
@@ -179,52 +178,50 @@ fn sender(Caption { title, sentence, .. }: &Caption) -> Html {
 
 fn storage(actions: &Actions, status: &StorageStatus) -> Html {
     let Some(said) = words::storage_notice(status) else { return html! {} };
-    let in_memory =
-        |word| act(actions, word, false, |actions| actions.send(Command::ContinueInMemory));
-    let acts = match status {
-        StorageStatus::HeldByOtherTab => html! {
-            <>
-                { in_memory(words::NEW_IN_MEMORY) }
-                { others(actions) }
-                { act(actions, words::TAKE_OVER, true, |actions| actions.send(Command::TakeOver)) }
-            </>
-        },
+    let in_memory = actions.sending(Command::ContinueInMemory);
+    let take_over = actions.sending(Command::TakeOver);
+    let begin = |actions: &Actions| actions.try_to(|id| Command::Begin { id, cluster: None });
+    let (word, onclick, is_strong) = match status {
+        StorageStatus::HeldByOtherTab => (words::TAKE_OVER, take_over, true),
         StorageStatus::Missing { .. }
         | StorageStatus::Full { .. }
-        | StorageStatus::Failing { .. } => in_memory(words::CONTINUE_IN_MEMORY),
+        | StorageStatus::Failing { .. } => (words::CONTINUE_IN_MEMORY, in_memory.clone(), false),
         StorageStatus::Damaged { .. }
         | StorageStatus::TooLarge { .. }
-        | StorageStatus::Unopened => html! {
-            <>
-                { in_memory(words::NEW_IN_MEMORY) }
-                { others(actions) }
-                { act(actions, words::START_FRESH, false, |actions| actions.try_to(|id| Command::Begin { id, cluster: None })) }
-            </>
-        },
+        | StorageStatus::Unopened => (words::START_FRESH, actions.clicking(begin), false),
+        StorageStatus::Newer { .. } => {
+            (words::RELOAD, actions.clicking(|_| browser::reload()), true)
+        }
         StorageStatus::InMemory { why: MemoryReason::Deleted } => {
-            act(actions, words::KEEP, true, keep)
+            (words::KEEP, actions.clicking(keep), true)
         }
-        StorageStatus::Newer { .. } => html! {
-            <>
-                { in_memory(words::NEW_IN_MEMORY) }
-                { others(actions) }
-                { act(actions, words::RELOAD, true, |_| browser::reload()) }
-            </>
-        },
         StorageStatus::InMemory { why: MemoryReason::NoStorage } => {
-            act(actions, words::SAVE, false, Actions::save)
+            (words::SAVE, actions.clicking(Actions::save), false)
         }
-        StorageStatus::InMemory { .. } => {
-            act(actions, words::TAKE_BACK, false, |actions| actions.send(Command::TakeOver))
-        }
-        StorageStatus::Persistent { .. } => html! {},
+        StorageStatus::InMemory { .. } => (words::TAKE_BACK, take_over, false),
+        StorageStatus::Persistent { .. } => return html! {},
     };
-    notice("undecided", said, acts)
-}
-
-/// Offers the other sessions when one session cannot be opened.
-fn others(actions: &Actions) -> Html {
-    act(actions, words::OTHER_SESSIONS, false, sessions::show)
+    let is_unopened = matches!(
+        status,
+        StorageStatus::HeldByOtherTab
+            | StorageStatus::Damaged { .. }
+            | StorageStatus::TooLarge { .. }
+            | StorageStatus::Unopened
+            | StorageStatus::Newer { .. }
+    );
+    html! {
+        <Notice tone={Tone::Undecided} text={said.html()}>
+            if is_unopened {
+                <Button word={words::NEW_IN_MEMORY} onclick={in_memory} />
+                <Button word={words::OTHER_SESSIONS} onclick={actions.clicking(sessions::show)} />
+            }
+            <Button
+                {word}
+                {onclick}
+                {is_strong}
+            />
+        </Notice>
+    }
 }
 
 /// Stores the current run as a session.
@@ -237,29 +234,4 @@ fn force(actions: &Actions) {
     actions.perform("kill n1".to_owned());
     actions.perform("restart n1 force-new-cluster".to_owned());
     actions.dispatch(PageEvent::OpeningRead);
-}
-
-fn act(actions: &Actions, word: Text, strong: bool, act: impl Fn(&Actions) + 'static) -> Html {
-    let actions = actions.clone();
-    html! {
-        <button
-            class={classes!(strong.then_some("strong"))}
-            onclick={Callback::from(move |_| act(&actions))}
-        >
-            { word.html() }
-        </button>
-    }
-}
-
-pub(super) fn dismiss(actions: &Actions, event: impl Fn() -> PageEvent + 'static) -> Html {
-    html! {
-        <button
-            class="plain dismiss"
-            aria-label={words::DISMISS.spoken()}
-            title={words::DISMISS.spoken()}
-            onclick={actions.changing(event)}
-        >
-            { Icon::Close.draw() }
-        </button>
-    }
 }

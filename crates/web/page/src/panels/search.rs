@@ -12,7 +12,7 @@ use crate::words;
 use web_protocol::Command;
 use web_protocol::search::Question;
 
-use super::notices::notice;
+use super::notice::{Button, Notice};
 use super::text::ToHtml as _;
 
 /// Buttons that begin a search.
@@ -39,14 +39,13 @@ pub(crate) fn choices(actions: &Actions, fate: &Failure) -> Html {
 pub(crate) fn said(actions: &Actions, search: &RunSearch) -> Html {
     let RunSearch { name, question, found } = search;
     let end = |word: Text, left: Option<RunSearch>| {
-        let actions = actions.clone();
-        let end = Callback::from(move |_| searcher::end(&actions, left.clone()));
-        html! { <button onclick={end}>{ word.html() }</button> }
+        let onclick = actions.clicking(move |actions| searcher::end(actions, left.clone()));
+        html! { <Button {word} {onclick} /> }
     };
     if !found.is_done {
         let steps = found.scenario.as_deref().map(|text| lines(text).len());
         let said = words::searching(name, found.runs, steps);
-        return notice("plain", &said, end(words::STOP, Some(search.stopped())));
+        return html! { <Notice text={said}>{ end(words::STOP, Some(search.stopped())) }</Notice> };
     }
     let (said, way) = match (question, &found.scenario, steepest(&found.moments)) {
         (Question::Cause, _, Some((before, after))) => {
@@ -70,15 +69,13 @@ pub(crate) fn said(actions: &Actions, search: &RunSearch) -> Html {
                     <code class="reproduction">{ lines(text).join("\n") }</code>
                 </>
             };
-            return notice(
-                "plain",
-                said,
-                html! { <>{ opens(actions, search) }{ end(words::DISMISS, None) }</> },
-            );
+            return html! {
+                <Notice text={said}>{ opens(actions, search) }{ end(words::DISMISS, None) }</Notice>
+            };
         }
         (Question::Fewest, None, _) => (words::no_cause(name, &[]), html! {}),
     };
-    notice("plain", &said, html! { <>{ way }{ end(words::DISMISS, None) }</> })
+    html! { <Notice text={said}>{ way }{ end(words::DISMISS, None) }</Notice> }
 }
 
 /// Returns the lines of a scenario without its comments.

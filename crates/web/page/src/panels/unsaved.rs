@@ -4,7 +4,8 @@ use web_protocol::{BranchAct, Command, UnsavedRun};
 use yew::prelude::*;
 
 use super::menu::{heading, item};
-use super::notices::{dismiss, keep, notice};
+use super::notice::{Button, Notice, Tone};
+use super::notices::keep;
 use super::text::{around, button, within};
 use crate::actions::Actions;
 use crate::model::card::Card;
@@ -66,8 +67,9 @@ fn changes(actions: &Actions, page: &Page) -> Option<Html> {
         return None;
     }
     // A lesson's task is what the user should do next.
-    let class = if page.story.trial.is_some() { "" } else { "strong" };
-    let save = button(class, words::KEEP_IT, actions.clicking(keep));
+    let is_strong = page.story.trial.is_none();
+    let save =
+        html! { <Button word={words::KEEP_IT} {is_strong} onclick={actions.clicking(keep)} /> };
     reminder(actions, page, Reminder::Changes, unsaved::CHANGES, save)
 }
 
@@ -104,11 +106,13 @@ fn omitted_branches(actions: &Actions, page: &Page) -> Option<Html> {
     if page.in_memory() || names.is_empty() && !page.timeline.is_full {
         return None;
     }
-    let save = button("", words::SAVE, actions.clicking(Actions::save));
+    let save = html! { <Button word={words::SAVE} onclick={actions.clicking(Actions::save)} /> };
     if names.is_empty() {
         reminder(actions, page, Reminder::Full, unsaved::FULL, save)
     } else {
-        Some(notice("undecided", unsaved::omitted(&names), save))
+        Some(html! {
+            <Notice tone={Tone::Undecided} text={unsaved::omitted(&names)}>{ save }</Notice>
+        })
     }
 }
 
@@ -119,8 +123,14 @@ fn reminder(
     text: impl Into<Html>,
     buttons: Html,
 ) -> Option<Html> {
-    let close = dismiss(actions, move || PageEvent::Dismiss(which));
+    if page.dismissed.contains(&which) {
+        return None;
+    }
+    let on_dismiss = actions.changing(move || PageEvent::Dismiss(which));
     // The key keeps a focused button of one notice from becoming a button of another.
-    let buttons = html! { <key={format!("{which:?}")}>{ buttons }{ close }</> };
-    (!page.dismissed.contains(&which)).then(|| notice("undecided", text, buttons))
+    Some(html! {
+        <Notice key={format!("{which:?}")} tone={Tone::Undecided} text={text.into()} {on_dismiss}>
+            { buttons }
+        </Notice>
+    })
 }

@@ -10,7 +10,7 @@ use crate::model::card::Card;
 use crate::model::invariants::{Tally, firsts};
 use crate::model::page::{Page, PageEvent};
 use crate::model::view_model::ViewModel;
-use crate::panels::notices::notice;
+use crate::panels::notice::{Notice, Tone};
 use crate::panels::position::place;
 use crate::panels::search;
 use crate::panels::text::{ToHtml as _, around, button, slotted, with_code, within};
@@ -61,9 +61,13 @@ pub(crate) fn first_violation(actions: &Actions, page: &Page, scene: &ViewModel)
     let first = named.or(scene.violations.first())?;
     let search = page.search.as_ref().map(|search| search::said(actions, search));
     let choices = search::choices(actions, &Failure::Broken(first.invariant));
-    let offer =
-        notice("broken", within("b", "", words::violation(first.invariant.info())), choices);
-    Some(around("div", "violation", [offer].into_iter().chain(search).collect()))
+    let text = html! { <b>{ words::violation(first.invariant.info()) }</b> };
+    Some(html! {
+        <div class="violation">
+            <Notice tone={Tone::Broken} {text}>{ choices }</Notice>
+            { search }
+        </div>
+    })
 }
 
 fn violations(actions: &Actions, engine: &EngineText, scene: &ViewModel) -> Html {

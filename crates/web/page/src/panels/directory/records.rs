@@ -73,7 +73,7 @@ pub(super) fn RecordList(props: &Props) -> Html {
         }
         Server::Zookeeper => {
             transaction_field(words::GO_TO_TRANSACTION, String::new(), move |index| {
-                reader.ask(Question::Index { index })
+                reader.ask(Question::Index { index });
             })
         }
     };
