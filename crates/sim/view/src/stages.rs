@@ -157,6 +157,7 @@ impl StageView {
 
 /// The step at the displayed time, as far as it has played.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[expect(clippy::struct_excessive_bools, reason = "each is shown independently")]
 pub struct ActionView {
     /// Tells one action from the next.
     pub number: u32,

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use sim_view::timeline::BranchId;
 use sim_view::{Node, Window};
 
-use crate::{Booted, Caption, RunId, Speed};
+use crate::{Caption, RunId, Source, Speed};
 
 /// Matches a [`Command`] to its [`Event::Reply`](crate::Event::Reply). The UI chooses it.
 pub type RequestId = u32;
@@ -240,13 +240,12 @@ pub enum Command {
     },
     /// Runs until an iteration of this server's `Ready` loop begins or ends, and pauses there.
     NextTurn(Node),
-    /// Opens a run in memory, leaving the stored session untouched. A scenario is paused at its start, and a link at
-    /// its point in time.
-    Load {
+    /// Opens a run in memory, leaving the stored session untouched.
+    Open {
         /// Identifies the reply.
         id: RequestId,
-        /// Scenario text, a link, or a link's fragment.
-        text: String,
+        /// What to open.
+        source: Source,
     },
     /// Deletes the current session and starts a new session, playing. If the current run is in memory, no stored
     /// session is deleted.
@@ -296,13 +295,6 @@ pub enum Command {
         id: RequestId,
         /// The change.
         act: ExerciseAct,
-    },
-    /// Opens a terminal session in memory, with copies of the user's files.
-    Rehearse {
-        /// Identifies the reply.
-        id: RequestId,
-        /// The copies.
-        backup: crate::reader::Backup,
     },
     /// Asks for [`Answer::View`](crate::Answer::View): Storage at a stop of another story, which is not opened.
     StoryStop {
@@ -380,13 +372,6 @@ pub enum Command {
     Save {
         /// Identifies the reply.
         id: RequestId,
-    },
-    /// Opens the session file that comes [with](crate::pack_with_file) the command, in memory.
-    OpenFile {
-        /// Identifies the reply.
-        id: RequestId,
-        /// Set if the disks come from opened data directories. The run then starts paused.
-        boots: Option<Booted>,
     },
     /// Turns the in-memory session into a new stored session.
     Keep {

@@ -62,9 +62,7 @@ impl Command {
             Command::Leave
                 | Command::Welcome
                 | Command::Visit { .. }
-                | Command::Load { .. }
-                | Command::OpenFile { .. }
-                | Command::Rehearse { .. }
+                | Command::Open { .. }
                 | Command::Return { .. }
                 | Command::Reopen(_)
                 | Command::Stored { .. }
@@ -131,7 +129,7 @@ impl Command {
             | Command::LinkText { id, .. }
             | Command::Follow { id, .. }
             | Command::Metrics { id }
-            | Command::Load { id, .. }
+            | Command::Open { id, .. }
             | Command::Reset { id }
             | Command::Begin { id, .. }
             | Command::Text { id }
@@ -139,7 +137,6 @@ impl Command {
             | Command::StopAtLine { id, .. }
             | Command::Moves { id, .. }
             | Command::Exercise { id, .. }
-            | Command::Rehearse { id, .. }
             | Command::StoryStop { id, .. }
             | Command::Disk { id, .. }
             | Command::Archive { id, .. }
@@ -150,7 +147,6 @@ impl Command {
             | Command::Stored { id, .. }
             | Command::Return { id }
             | Command::Save { id }
-            | Command::OpenFile { id, .. }
             | Command::Keep { id } => Some(*id),
             Command::Tab { .. }
             | Command::Hello

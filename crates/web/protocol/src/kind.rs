@@ -1,13 +1,32 @@
 //! The kinds of run, and what each allows.
 //!
 //! The worker's run holds its [`RunKind`] with the data of that kind, and the page gets the same value without data.
-//! A new kind needs a variant and a row of [`RunKind::rules`] here, its data and constructor in the worker's
-//! `run/kind.rs`, and the command that opens it in the worker's `shell/opening.rs`.
+//! A new kind needs a variant, a row of [`RunKind::rules`] and its [`Source`] here, its data and constructor in the
+//! worker's `run/kind.rs`, and an arm for that source in the worker's `shell/opening.rs`.
 //!
-//! A kind changes in three ways. An action outside its moves ends a challenge, an exercise or a rehearsal. A mirror
-//! becomes a recording when its cluster is gone. A saved copy takes the kind that it will have after a reload.
+//! A run's kind can change:
+//!
+//! - A challenge, an exercise or a rehearsal ends when the workbench or a script acts in its run, or starts a branch.
+//! - A scenario becomes live when it follows a cluster, and a recording when that cluster is gone.
+//! - No store or file has the kind. A saved run is the user's own and an opened file is a scenario, unless the run has
+//!   real requests or foreign disks. So a kind that may hold secrets must be recognizable by its worlds.
 
 use serde::{Deserialize, Serialize};
+
+use crate::Booted;
+use crate::reader::Backup;
+
+/// What [`Command::Open`](crate::Command::Open) opens.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Source {
+    /// A scenario, which is paused at its start, or a link, which is paused at its point in time.
+    Text(String),
+    /// The session file that comes [with](crate::pack_with_file) the command. If its disks come from opened data
+    /// directories, the run starts paused.
+    File(Option<Booted>),
+    /// Copies of the user's files, for a rehearsal in the terminal.
+    Backup(Backup),
+}
 
 /// What a run is. Whether it is stored at the moment is its [`StorageStatus`](crate::StorageStatus).
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -48,7 +48,7 @@ pub use crash_test::{CrashTestAct, CrashTestLink};
 pub use envelope::{Envelope, RunId, Target};
 pub use event::{Booted, BranchView, ConsoleLine, Event, Opening, Recovery, Usage};
 pub use frame::{Frame, FrameError, Playback, Span};
-pub use kind::{Rules, RunKind, Saved};
+pub use kind::{Rules, RunKind, Saved, Source};
 pub use limit::{Limit, TooLarge};
 pub use reply::{Answer, ConsoleAnswer, NodeState, Refusal, SessionState};
 pub use speed::{Speed, SpeedError};

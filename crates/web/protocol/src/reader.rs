@@ -193,7 +193,7 @@ pub enum ReaderReply {
     Written(Box<Written>, Option<Box<Repaired>>),
     /// A session for the simulation worker.
     Bootable(Box<Bootable>),
-    /// The files for [`Command::Rehearse`](crate::Command::Rehearse).
+    /// The files for [`Source::Backup`](crate::Source::Backup).
     Backup(Backup),
     /// A window of a file's pieces.
     Pieces(Pieces),

@@ -1,8 +1,8 @@
 //! The simulation worker's browser glue: messages, timers, the lock and the database.
 //!
 //! A tab has at most one session open. While a session is opening or closing, commands are queued in order. A command
-//! for a run that has closed meanwhile is dropped. [`Session`] makes all decisions, and this module only performs its
-//! outputs.
+//! for a run that has closed meanwhile is dropped. This module decides which session is open, and performs the
+//! outputs of that [`Session`].
 //!
 //! | module | contents |
 //! |---|---|
@@ -276,11 +276,9 @@ impl Shell {
             Command::Visit { link } => Box::pin(self.visit_or_enter(link)),
             Command::Enter => Box::pin(self.enter()),
             Command::Leave => Box::pin(self.leave()),
-            Command::Load { text, .. } => Box::pin(self.load(text)),
+            Command::Open { id, source } => self.open(id, source),
             Command::Reset { .. } => Box::pin(self.begin(None, true)),
             Command::Begin { cluster, .. } => Box::pin(self.begin(cluster, false)),
-            Command::OpenFile { id, boots } => Box::pin(self.open_file(id, boots)),
-            Command::Rehearse { backup, .. } => Box::pin(self.rehearse(backup)),
             Command::Keep { .. } if self.session.borrow().is_some() => Box::pin(self.keep()),
             Command::Return { .. } => Box::pin(self.come_home(Ask::IfAvailable)),
             Command::TakeOver => Box::pin(self.come_home(Ask::Steal)),

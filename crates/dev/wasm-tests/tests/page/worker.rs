@@ -3,7 +3,9 @@
 use js_sys::{Array, Function, Uint8Array};
 use sim::scenario::Scenario;
 use wasm_bindgen::JsValue;
-use web_protocol::{Answer, Command, Envelope, Event, MemoryReason, Opening, RunId, pack, unpack};
+use web_protocol::{
+    Answer, Command, Envelope, Event, MemoryReason, Opening, RunId, Source, pack, unpack,
+};
 use web_worker::position::Time;
 use web_worker::run::Run;
 use web_worker::session::{Output, Session};
@@ -63,7 +65,7 @@ impl Worker {
     fn execute(&mut self, command: Command) {
         match self.session.command(command) {
             None => {}
-            Some(Command::Load { id, text }) => {
+            Some(Command::Open { id, source: Source::Text(text) }) => {
                 self.session = open(&text);
                 self.announce();
                 self.send(&Event::Reply { id, result: Ok(Answer::Done) });

@@ -18,7 +18,7 @@ use web_sys::{Blob, File};
 
 use crate::actions::scenarios;
 use crate::bridge::Bridge;
-use web_protocol::{Answer, Command, ConsoleAnswer, Refusal, Speed};
+use web_protocol::{Answer, Command, ConsoleAnswer, Refusal, Source, Speed};
 
 use results::{CommandResult, Marker, RequestTrace, ScenarioSummary, StepRow, to_js};
 
@@ -46,7 +46,7 @@ pub(crate) fn install(
         let text = what.as_string();
         let text = text.ok_or_else(|| wanted("a scenario, a link or a saved session"))?;
         let text = scenario_named(&text).await?.unwrap_or(text);
-        done(bridge.request(|id| Command::Load { id, text }).await)
+        done(bridge.request(|id| Command::Open { id, source: Source::Text(text) }).await)
     })?;
     call(&api, bridge, "save", |bridge, _| async move {
         bridge.request_file(|id| Command::Save { id }).await.map(JsValue::from).map_err(refused)

@@ -2,7 +2,7 @@
 
 use phrase::Say as _;
 use sim_view::CrashOptions;
-use web_protocol::{Answer, Command, CrashTestAct, Refusal};
+use web_protocol::{Answer, Command, CrashTestAct, Refusal, Source};
 
 use super::{Actions, browser};
 use crate::model::address::Address;
@@ -55,7 +55,7 @@ async fn open_recovery(actions: &Actions) -> Result<(), Refusal> {
     }
     browser::set_address(&Address::Link(text.clone()), true);
     actions.dispatch(PageEvent::Watching);
-    actions.request(|id| Command::Load { id, text }).await?;
+    actions.request(|id| Command::Open { id, source: Source::Text(text) }).await?;
     actions.send(Command::Play { speed: None });
     Ok(())
 }

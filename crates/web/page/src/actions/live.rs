@@ -11,7 +11,7 @@ use wasm_bindgen_futures::spawn_local;
 use crate::bridge::Bridge;
 use crate::model::page::PageEvent;
 use crate::words;
-use web_protocol::{Answer, Command, Refusal};
+use web_protocol::{Answer, Command, Refusal, Source};
 
 use super::{Actions, browser, navigation};
 
@@ -45,7 +45,10 @@ async fn follow(actions: &Actions) -> Result<(), Phrase> {
         .split_inclusive('\n')
         .take_while(|line| line.starts_with(char::is_alphabetic))
         .collect();
-    actions.request(|id| Command::Load { id, text }).await.map_err(refused)?;
+    actions
+        .request(|id| Command::Open { id, source: Source::Text(text) })
+        .await
+        .map_err(refused)?;
     while let Answer::Followed(known, lines) =
         actions.request(|id| Command::Follow { id, piece, begins }).await.map_err(refused)?
     {

@@ -16,7 +16,7 @@ use crate::model::layout::{Layout, Origin};
 use crate::model::page::{Page, PageEvent};
 use crate::model::scenarios::{DRAFT, Scenario, named};
 use crate::words;
-use web_protocol::{Answer, Command};
+use web_protocol::{Answer, Command, Source};
 
 use super::{Actions, browser, live, scenarios, site, story};
 
@@ -294,7 +294,10 @@ fn show_step(actions: &Actions, step: Option<u32>) {
 }
 
 async fn load(actions: &Actions, text: String) -> Result<(), Phrase> {
-    actions.request(|id| Command::Load { id, text }).await.map_err(|refusal| refusal.say())?;
+    actions
+        .request(|id| Command::Open { id, source: Source::Text(text) })
+        .await
+        .map_err(|refusal| refusal.say())?;
     actions.dispatch(PageEvent::Loaded);
     Ok(())
 }

@@ -27,7 +27,7 @@ use web_protocol::decoder::Tab;
 use web_protocol::reader::{
     Backup, Bootable, KUBERNETES, Past, Question, ReaderReply, Rewrite, Server,
 };
-use web_protocol::{Answer, Command, Refusal, Speed};
+use web_protocol::{Answer, Command, Refusal, Source, Speed};
 
 use super::browser;
 use super::decoder::Decoder;
@@ -305,7 +305,7 @@ impl Inner {
         let text = bytes.and_then(|bytes| decode_text(&bytes));
         match (text, &self.worker) {
             (Ok(text), Some(worker)) => {
-                worker.ask(|id| Command::Load { id, text });
+                worker.ask(|id| Command::Open { id, source: Source::Text(text) });
             }
             (Ok(_), None) => {}
             (Err(why), _) => {
@@ -404,7 +404,7 @@ impl Inner {
     /// Passes the files copied by the reader to the simulation worker.
     fn rehearse(self: &Rc<Self>, backup: Backup) {
         let (inner, Some(worker)) = (Rc::clone(self), &self.worker) else { return };
-        let opened = worker.request(|id| Command::Rehearse { id, backup });
+        let opened = worker.request(|id| Command::Open { id, source: Source::Backup(backup) });
         spawn_local(async move {
             let opened = opened.await;
             inner.session.take();

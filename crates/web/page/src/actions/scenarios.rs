@@ -10,7 +10,7 @@ use crate::model::page::PageEvent;
 use crate::model::scenarios::{Scenario, named, parse};
 
 use crate::words;
-use web_protocol::{Answer, Command};
+use web_protocol::{Answer, Command, Source};
 
 use super::{Actions, draft, site};
 
@@ -47,7 +47,7 @@ pub(crate) fn draft_from(actions: &Actions, name: &'static str) {
 
 /// Opens a scenario.
 pub(crate) fn run(actions: &Actions, text: String) {
-    actions.try_to(move |id| Command::Load { id, text });
+    actions.try_to(move |id| Command::Open { id, source: Source::Text(text) });
 }
 
 /// Runs the open run again from its beginning, without its injected bugs.

@@ -31,7 +31,7 @@ pub(crate) use scope::Scope;
 use sim_view::View;
 pub(crate) use tab::note_stop;
 use wasm_bindgen::prelude::*;
-use web_protocol::{pack, pack_with_file, unpack_with_file};
+use web_protocol::{Source, pack, pack_with_file, unpack_with_file};
 use web_sys::{Blob, ErrorEvent, MessageEvent, Worker, WorkerOptions, WorkerType};
 
 use web_protocol::{
@@ -229,7 +229,7 @@ impl Bridge {
     /// Opens a session file.
     pub(crate) fn open_file(&self, file: &Blob, boots: Option<Booted>) -> ReplyFuture {
         let id = self.inner.take_id();
-        self.reply_to(id, Command::OpenFile { id, boots }, Some(file))
+        self.reply_to(id, Command::Open { id, source: Source::File(boots) }, Some(file))
     }
 
     /// Sends a request for a session file, and returns that file as a future.

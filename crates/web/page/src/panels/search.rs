@@ -9,8 +9,8 @@ use crate::model::layout::Layout;
 use crate::model::page::PageEvent;
 use crate::model::search::RunSearch;
 use crate::words;
-use web_protocol::Command;
 use web_protocol::search::Question;
+use web_protocol::{Command, Source};
 
 use super::notice::{Button, Notice};
 use super::text::ToHtml as _;
@@ -90,7 +90,9 @@ fn opens(actions: &Actions, search: &RunSearch) -> Html {
         let (actions, search) = (actions.clone(), search.clone());
         let text = search.found.scenario.clone().unwrap_or_default();
         actions.clone().spawn(async move {
-            if let Err(refusal) = actions.request(|id| Command::Load { id, text }).await {
+            if let Err(refusal) =
+                actions.request(|id| Command::Open { id, source: Source::Text(text) }).await
+            {
                 return actions.dispatch(PageEvent::Refused(refusal.say()));
             }
             search.found.fails_at.into_iter().for_each(|event| actions.go_to(event));

@@ -1,7 +1,7 @@
 //! Decides whether a run has work of the user that a reload would end, and when to save it as a copy.
 //!
-//! Reads and seeks are not work. A script can repeat its own actions, and a question before the page closes would block
-//! it.
+//! Reads and seeks are not work. Neither are the actions of a script: it can repeat them, and the browser's question
+//! about unsaved work would stop it from closing the page.
 
 use web_protocol::{Command, MemoryReason, Saved};
 

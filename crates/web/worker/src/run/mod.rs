@@ -1,6 +1,7 @@
 //! A run: its kind and its parts, and what the user can do with them. It needs neither storage nor a browser.
 //!
-//! The parts do not call each other's mutating methods. Whatever changes several of them is a method of [`Run`]:
+//! Its parts are the [`Player`], the list of steps and the console, which share the [`Journal`]. Whatever the user does
+//! to several of them is a method of [`Run`]:
 //!
 //! | module | what the user does |
 //! |---|---|
@@ -8,7 +9,7 @@
 //! | `turn` | waits while the run plays or seeks |
 //! | `navigate` | plays, pauses, goes to a step or a stage, undoes an action |
 //! | `action` | presses a button, or types a line |
-//! | `shell`, `past_read` | types a shell line, or reads at an earlier time |
+//! | `terminal`, `past_read` | types a shell line, or reads at an earlier time |
 //! | `edit`, `branches` | changes the steps, or opens another branch |
 //! | `crash_test` | tests the last action |
 //! | `frame`, `over_time`, `link` | looks at the run, or shares it |
@@ -24,9 +25,9 @@ mod live;
 mod navigate;
 mod over_time;
 mod past_read;
-mod shell;
 #[cfg(test)]
 mod story_tests;
+mod terminal;
 mod turn;
 
 use sim::engine::Engine;

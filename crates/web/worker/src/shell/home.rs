@@ -5,12 +5,9 @@
 
 use std::rc::Rc;
 
-use super::opening::world_of;
 use super::unsaved::ChangedRuns;
 use super::{Shell, Store};
-use crate::run::Run;
 use crate::session::Session;
-use crate::welcome::FIRST_VISIT;
 use web_protocol::{
     Answer, Event, MemoryReason, Opening, Refusal, RunId, RunKind, Saved, StorageStatus,
 };
@@ -86,12 +83,6 @@ impl Parking {
 impl Shell {
     pub(super) async fn hello(self: &Rc<Self>) -> Result<Answer, Refusal> {
         if self.has_cluster().await { self.enter().await } else { self.welcome().await }
-    }
-
-    pub(super) async fn welcome(self: &Rc<Self>) -> Result<Answer, Refusal> {
-        self.park().await;
-        self.visit_new(Run::of_welcome(world_of(FIRST_VISIT)));
-        Ok(Answer::Done)
     }
 
     pub(super) async fn leave(self: &Rc<Self>) -> Result<Answer, Refusal> {

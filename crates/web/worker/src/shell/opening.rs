@@ -1,4 +1,4 @@
-//! Opens and closes sessions. Each command that opens a [kind](web_protocol::RunKind) of run is here.
+//! Opens and closes sessions: each [`Source`], links, stored sessions and new clusters.
 
 use std::rc::Rc;
 
@@ -10,7 +10,7 @@ use sim::world::World;
 use super::home::Parked;
 use super::loading::LoadedSession;
 use super::stored::{failed, new_entry};
-use super::{Shell, Store, TURN_MS, files, nanoseconds, pause};
+use super::{CommandFuture, Shell, Store, TURN_MS, files, nanoseconds, pause};
 use crate::persistence::{Keeper, Revived, revive};
 use crate::playback::{Limits, Player};
 use crate::position::Position as _;
@@ -20,12 +20,22 @@ use crate::session::Session;
 use crate::welcome::{FIRST_VISIT, welcome};
 use web_protocol::{
     Answer, Booted, Caption, Command, Entry, Event, Limit, MemoryReason, Opening, Refusal,
-    RequestId, RunId, RunKind, StorageStatus,
+    RequestId, RunId, RunKind, Source, StorageStatus,
 };
 use web_store::lock::Ask;
 use web_store::{Backlog, StoreError, Stored, file, registry};
 
 impl Shell {
+    pub(super) fn open(self: &Rc<Self>, id: RequestId, source: Source) -> CommandFuture<'_> {
+        match source {
+            Source::Text(text) => Box::pin(self.load(text)),
+            Source::File(boots) => Box::pin(self.open_file(id, boots)),
+            Source::Backup(backup) => {
+                Box::pin(async { self.visit_new(Run::of_rehearsal(backup)?).await })
+            }
+        }
+    }
+
     pub(super) async fn visit_or_enter(self: &Rc<Self>, text: String) -> Result<Answer, Refusal> {
         self.park().await;
         let opened = match open_link(&text) {
@@ -55,11 +65,20 @@ impl Shell {
     }
 
     /// Opens a run in memory, leaving the stored session untouched.
-    pub(super) fn visit_new(self: &Rc<Self>, run: Run) {
-        self.stage(Session::new(run, MemoryReason::Visiting), Opening::New);
+    fn visit_new(self: &Rc<Self>, run: Run) -> CommandFuture<'_> {
+        let session = Session::new(run, MemoryReason::Visiting);
+        Box::pin(async move {
+            self.park().await;
+            self.stage(session, Opening::New);
+            Ok(Answer::Done)
+        })
     }
 
-    pub(super) async fn load(self: &Rc<Self>, text: String) -> Result<Answer, Refusal> {
+    pub(super) async fn welcome(self: &Rc<Self>) -> Result<Answer, Refusal> {
+        self.visit_new(Run::of_welcome(world_of(FIRST_VISIT))).await
+    }
+
+    async fn load(self: &Rc<Self>, text: String) -> Result<Answer, Refusal> {
         if Link::is_meant(&text) {
             let linked =
                 open_link(text.trim()).map_err(|error| Refusal::Link { message: error.say() })?;
@@ -70,9 +89,7 @@ impl Shell {
             }
         } else {
             let scenario = Scenario::read(&text).map_err(|error| syntax(&error))?;
-            let run = Run::open(&scenario)?;
-            self.park().await;
-            self.visit_new(run);
+            self.visit_new(Run::open(&scenario)?).await?;
             if let Some(notice) = scenario.notice() {
                 self.say(&Event::Notice(notice));
             }
@@ -80,20 +97,9 @@ impl Shell {
         Ok(Answer::Done)
     }
 
-    /// Opens a terminal session with copies of the user's files.
-    pub(super) async fn rehearse(
-        self: &Rc<Self>,
-        backup: web_protocol::reader::Backup,
-    ) -> Result<Answer, Refusal> {
-        let run = Run::of_rehearsal(backup)?;
-        self.park().await;
-        self.visit_new(run);
-        Ok(Answer::Done)
-    }
-
     /// Opens a session file in memory, leaving the stored session untouched. A session made from data directories
     /// pauses as its servers start to boot.
-    pub(super) async fn open_file(
+    async fn open_file(
         self: &Rc<Self>,
         id: RequestId,
         boots: Option<Booted>,
@@ -367,7 +373,7 @@ fn welcome_of(cluster: Option<&str>) -> Result<&str, Refusal> {
     Ok(line)
 }
 
-pub(super) fn world_of(welcome: &str) -> World {
+fn world_of(welcome: &str) -> World {
     let scenario = Scenario::parse(welcome).expect("the welcome is well-formed");
     World::of_scenario(&scenario)
 }

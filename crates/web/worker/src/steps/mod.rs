@@ -1,7 +1,7 @@
 //! The list of [steps](sim_tools::steps), and the stages of the step at the displayed time.
 //!
-//! A [`StepList`] reads the [`Player`] and the [`Journal`], and moves neither the run nor its clock. Its steps are
-//! computed from the run's lines, so a scenario, a link and the user's own actions get them in the same way.
+//! A [`StepList`] only reads the [`Player`], so it moves neither the run nor its clock. Its steps are computed from the
+//! run's lines and the [`Journal`], so a scenario, a link and the user's own actions get them in the same way.
 //!
 //! - At most one step is open. It closes when its lines change, or when the displayed time leaves it.
 //! - Finding a step's stages takes a short replay. A run that a script drives, or that plays at a fixed speed, therefore

@@ -18,7 +18,7 @@ use crate::model::draft::{Draft, Saved};
 use crate::model::page::PageEvent;
 use crate::panels::text::ToHtml as _;
 use crate::words;
-use web_protocol::{Answer, Command, Refusal, Usage};
+use web_protocol::{Answer, Command, Refusal, Source, Usage};
 
 use super::caret;
 
@@ -198,7 +198,7 @@ fn run(
     draft::save(&actions, &text);
     actions.clone().spawn(async move {
         let (loaded, before) = (text.clone(), caret::before(&area));
-        match actions.request(|id| Command::Load { id, text: loaded }).await {
+        match actions.request(|id| Command::Open { id, source: Source::Text(loaded) }).await {
             Ok(_) => {
                 caret::remember(&before);
                 let line = if to_here { before.split('\n').count() } else { 0 };
