@@ -6,7 +6,7 @@
 //!
 //! A run's kind can change:
 //!
-//! - A challenge, an exercise or a rehearsal ends when the workbench or a script acts in its run, or starts a branch.
+//! - A challenge, an exercise or a rehearsal ends when the workbench or a script changes its run.
 //! - A scenario becomes live when it follows a cluster, and a recording when that cluster is gone.
 //! - No store or file has the kind. A saved run is the user's own and an opened file is a scenario, unless the run has
 //!   real requests or foreign disks. So a kind that may hold secrets must be recognizable by its worlds.

@@ -55,13 +55,19 @@ pub(super) fn encode_within(timeline: &Timeline, mut free_bytes: u64) -> (Vec<u8
     let mut images = Vec::new();
     let mut curves = Vec::new();
     let mut omitted = Vec::new();
-    for branch in timeline.branches().iter().filter(|branch| branch.id != on.id) {
+    let branches = timeline.branches().iter().filter(|branch| branch.id != on.id);
+    let branches: Vec<_> = branches.map(|it| (it, scenario_of(it.newest()))).collect();
+    // A branch whose lines may replay differently gets only the room that the branches without any lines leave.
+    let without_lines = branches.iter().filter(|(_, lines)| lines.is_none());
+    let needed_bytes = without_lines.map(|(branch, _)| branch.newest().file_bytes()).sum();
+    let mut spare_bytes = free_bytes.saturating_sub(needed_bytes);
+    for (branch, lines) in branches {
         let bytes = branch.newest().file_bytes();
-        let lines = if branch.needs_disks() && bytes <= free_bytes {
-            String::new()
-        } else {
-            scenario_of(branch.newest()).unwrap_or_default()
-        };
+        let mut lines = lines.unwrap_or_default();
+        if !lines.is_empty() && branch.needs_disks() && bytes <= spare_bytes {
+            spare_bytes -= bytes;
+            lines.clear();
+        }
         if lines.is_empty() {
             if bytes > free_bytes {
                 omitted.push(branch.id);

@@ -104,7 +104,7 @@ impl Run {
         let actions = self.world().action_count();
         let result = act(self);
         if self.world().action_count() != actions || !self.list.planned().is_empty() {
-            self.end_attempt();
+            self.renew_kind();
         }
         if self.list.opened() == opened {
             return (result, false);

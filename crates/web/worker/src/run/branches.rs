@@ -52,6 +52,7 @@ impl Run {
             BranchAct::Rename(name) => {
                 let name: String = name.trim().chars().take(BRANCH_NAME_MAX).collect();
                 self.is_edited = true;
+                self.renew_kind();
                 !name.is_empty() && self.timeline_mut().rename(branch, name)
             }
             BranchAct::Delete => self.timeline_mut().delete(branch),
@@ -134,7 +135,7 @@ impl Run {
 
     /// Forgets what belongs to the branch that was open until now, and refuses the requests that waited in it.
     pub(super) fn leave_branch(&mut self) {
-        self.end_attempt();
+        self.renew_kind();
         self.left_branch = None;
         self.remarks = Remarks::default();
         self.list.forget_last();

@@ -25,12 +25,6 @@ impl Run {
         self.player.rerun().is_some()
     }
 
-    /// Whether the kind allows a change, and the open branch can replay from its start. A stored branch cannot if it is
-    /// too long for a scenario.
-    pub(super) fn is_editable(&self) -> bool {
-        self.kind.rules().is_editable && self.world().remembers_all()
-    }
-
     /// A lesson has no list of steps, but *Over time* has settings.
     pub(super) fn shows_settings(&self) -> bool {
         self.has_list() || self.screen.selection.over_time.is_some() && self.kind.rules().is_listed

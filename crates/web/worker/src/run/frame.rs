@@ -179,7 +179,7 @@ impl Run {
         let view = self.list.view(&self.player, &self.journal, !self.is_surveying());
         let with_effect = |it| Comparison { effect: self.effect(Dashed::Original, None), ..it };
         StepsView {
-            can_change: self.is_editable(),
+            can_change: self.kind.rules().is_editable,
             comparison: view.comparison.map(with_effect),
             counterpart: self.counterpart(),
             ..view

@@ -80,8 +80,11 @@ impl Run {
     fn real_data(&self) -> Option<Kind> {
         let mut worlds = self.timeline().branches().iter().map(Branch::newest);
         let has_any = worlds.any(|world| !world.remembers_all() || world.has_external_actions());
-        let kind = if self.world().remembers_all() { RunKind::Recording } else { RunKind::Disks };
-        has_any.then_some(kind)
+        has_any.then(|| self.kind_of_real_data())
+    }
+
+    fn kind_of_real_data(&self) -> Kind {
+        if self.world().remembers_all() { RunKind::Recording } else { RunKind::Disks }
     }
 
     /// Returns the scenario that reproduces the run.
@@ -111,11 +114,13 @@ impl Run {
         self.game().is_some() || self.exercise().is_some()
     }
 
-    /// Ends an attempt, because its moves or lines no longer make this run.
-    pub(super) fn end_attempt(&mut self) {
+    /// Notes that the user has acted, or has opened or named a branch. That ends an attempt, because its moves or lines no longer
+    /// make this run, and only some branches of real data may have a scenario.
+    pub(super) fn renew_kind(&mut self) {
         if self.is_attempt() {
-            let has_secrets = self.kind.rules().may_hold_secrets;
-            self.kind = if has_secrets { RunKind::Disks } else { RunKind::Scenario };
+            self.kind = self.real_data().unwrap_or(RunKind::Scenario);
+        } else if matches!(self.kind, RunKind::Recording | RunKind::Disks) {
+            self.kind = self.kind_of_real_data();
         }
     }
 

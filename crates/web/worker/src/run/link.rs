@@ -148,7 +148,7 @@ impl Run {
             let message = say!("it has {event} events, and a link replays at most {MOMENT_MAX}");
             return Err(Refusal::NotPossible { message });
         }
-        if !self.kind.rules().is_shareable || !self.world().remembers_all() {
+        if !self.kind.rules().is_shareable {
             return Err(not_replayable());
         }
         let fingerprint = (!self.is_attempt()).then(|| self.shown().fingerprint());

@@ -119,7 +119,7 @@ impl Run {
                 < YOUNG_OPERATIONS_MAX
                 && !has_load
                 && !self.is_growing(),
-            can_change: self.shows_settings() && self.is_editable(),
+            can_change: self.shows_settings() && self.kind.rules().is_editable,
         })
     }
 }

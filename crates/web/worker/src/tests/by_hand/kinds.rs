@@ -1,5 +1,6 @@
 //! Walks the table of [kinds](RunKind): each kind goes through a change, a reload and a second tab.
 
+use sim::scenario::{Action, Line};
 use web_protocol::reader::Backup;
 use web_protocol::{Saved, StepsAct};
 
@@ -7,6 +8,7 @@ use super::*;
 
 const RECORDING: &str =
     include_str!("../../../../../../tests/releases/20486b24/etcd-recording.scn");
+const CHALLENGE: &str = include_str!("../../../../../../www/scenarios/my-challenge.scn");
 const KINDS: [RunKind; 9] = [
     RunKind::Own,
     RunKind::Welcome,
@@ -28,9 +30,7 @@ fn open(kind: RunKind) -> Tab {
         RunKind::Own => return Tab::fresh(SCENARIO).settled(),
         RunKind::Welcome => Run::of_welcome(World::of_scenario(&scenario(SCENARIO))),
         RunKind::Scenario | RunKind::Live(()) => of_text(SCENARIO),
-        RunKind::Challenge(()) => {
-            of_text(include_str!("../../../../../../www/scenarios/my-challenge.scn"))
-        }
+        RunKind::Challenge(()) => of_text(CHALLENGE),
         RunKind::Exercise(()) => {
             of_text(include_str!("../../../../../../www/scenarios/exercise/slow-writes.scn"))
         }
@@ -147,4 +147,24 @@ fn a_file_may_hold_secrets_if_any_of_its_branches_does() {
     tab.session.run_mut().timeline_mut().branch_without_future();
     assert!(!tab.session.run().world().has_external_actions());
     assert_eq!(tab.opened_file().kind(), RunKind::Recording);
+}
+
+#[test]
+fn a_challenge_with_real_requests_is_saved_only_on_request() {
+    let mut scenario = Scenario::parse(CHALLENGE).unwrap();
+    let recording = Scenario::parse(RECORDING).unwrap();
+    let is_request = |line: &&Line| matches!(line.statement, Statement::At(_, Action::External(_)));
+    scenario.lines.extend(recording.lines.iter().find(is_request).cloned());
+    for rename in [false, true] {
+        let mut tab = Tab::visiting(Run::open(&scenario).unwrap());
+        assert_eq!(tab.kind, RunKind::Challenge(()));
+        if rename {
+            tab.session.note_user_command(&Command::Undo);
+            let act = BranchAct::Rename("mine".to_owned());
+            tab.ask(|id| Command::Branch { id, branch: BranchId(0), act });
+        } else {
+            tab.change_by_hand();
+        }
+        assert!(tab.kind == RunKind::Recording && tab.session.needs_warning(), "{rename}");
+    }
 }
