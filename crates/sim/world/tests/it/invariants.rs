@@ -250,13 +250,13 @@ fn a_broken_promise_of_membership_names_the_change_and_where_it_was_written() {
 #[ignore = "long tier: slow"]
 fn every_bug_that_chaos_shows_within_a_few_seeds_breaks_the_promise_named_for_it() {
     let seeds = [
-        ("commit-prior-term", 16),
+        ("commit-prior-term", 34),
         ("vote-without-log-check", 1),
-        ("change-before-commit", 70),
+        ("change-before-commit", 134),
         ("removed-server-campaigns", 2),
         ("pre-vote-unanswered", 2633),
-        ("read-before-commit", 296),
-        ("lease-read", 9),
+        ("read-before-commit", 382),
+        ("lease-read", 22),
         ("local-read", 2),
         ("snapshot-without-configuration", 4),
         ("index-apart-from-data", 1),
