@@ -4,7 +4,7 @@
 //! shows the world at its last line.
 
 use phrase::{Phrase, Say as _, say, text};
-use sim::scenario::{Move, Scenario, Statement};
+use sim::scenario::{Action, Line, Move, Scenario, Statement};
 use sim::world::World;
 use sim_tools::challenge;
 use sim_tools::timeline::Branch;
@@ -118,7 +118,12 @@ impl Run {
     /// make this run, and only some branches of real data may have a scenario.
     pub(super) fn renew_kind(&mut self) {
         if self.is_attempt() {
-            self.kind = self.real_data().unwrap_or(RunKind::Scenario);
+            // The terminal's own programs are external clients too, so only the scenario tells of real ones.
+            let is_request =
+                |line: &Line| matches!(line.statement, Statement::At(_, Action::External(_)));
+            let is_real =
+                self.kind.rules().may_hold_secrets || self.scenario().lines.iter().any(is_request);
+            self.kind = if is_real { self.kind_of_real_data() } else { RunKind::Scenario };
         } else if matches!(self.kind, RunKind::Recording | RunKind::Disks) {
             self.kind = self.kind_of_real_data();
         }
