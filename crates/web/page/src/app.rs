@@ -146,8 +146,8 @@ pub(crate) fn use_worker(page: &UseReducerHandle<Page>, motion: &SharedMotion) -
 pub(crate) fn use_selection(page: &Page, actions: &Actions) {
     let actions = actions.clone();
     use_effect_with(page.selection(), move |selection| {
-        if selection.node.is_some() {
-            actions.send(web_protocol::Command::Select(selection.clone()));
+        if selection.query.node.is_some() {
+            actions.send(web_protocol::Command::Select(*selection));
         }
     });
 }

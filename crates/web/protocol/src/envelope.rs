@@ -5,7 +5,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Command, RequestId, StepsAct};
+use crate::{Command, Request, RequestId, StepsAct};
 
 /// Identifies one opening of a run. A run that is left and opened again gets a new ID.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -39,150 +39,43 @@ impl Envelope {
 impl Command {
     /// Whether the command means the same whichever run is open. A command that is not listed here needs its run.
     pub fn is_for_tab(&self) -> bool {
+        use Command::{Ask, Discard, Enter, Hello, Rest, Select, Tab};
+        use Request::{Caption, LinkText, Sessions, StoryStop};
         self.leaves_run()
-            || matches!(
-                self,
-                Command::Tab { .. }
-                    | Command::Hello
-                    | Command::Enter
-                    | Command::Rest(_)
-                    | Command::Select(_)
-                    | Command::Sessions { .. }
-                    | Command::Discard(_)
-                    | Command::Caption { .. }
-                    | Command::LinkText { .. }
-                    | Command::StoryStop { .. }
-            )
+            || matches!(self, Tab { .. } | Hello | Enter | Rest(_) | Select(_) | Discard(_))
+            || matches!(self, Ask(_, Sessions | Caption(..) | LinkText(_) | StoryStop(..)))
     }
 
     /// Whether the command may close the open run.
     pub fn leaves_run(&self) -> bool {
-        matches!(
-            self,
-            Command::Leave
-                | Command::Welcome
-                | Command::Visit { .. }
-                | Command::Open { .. }
-                | Command::Return { .. }
-                | Command::Reopen(_)
-                | Command::Stored { .. }
-                | Command::Begin { .. }
-                | Command::Reset { .. }
-                | Command::TakeOver
-        )
+        use Command::{Ask, Leave, Reopen, TakeOver, Visit, Welcome};
+        use Request::{Begin, Open, Reset, Return, Stored};
+        matches!(self, Leave | Welcome | Visit { .. } | Reopen(_) | TakeOver)
+            || matches!(self, Ask(_, Open(_) | Return | Stored(..) | Begin(_) | Reset))
     }
 
     /// Whether the command adds, changes or removes an action.
     pub fn acts(&self) -> bool {
-        matches!(
-            self,
-            Command::Console { .. }
-                | Command::Paste { .. }
-                | Command::Perform { .. }
-                | Command::Task { .. }
-                | Command::Undo
-                | Command::EditSteps { act: StepsAct::Change(_), .. }
-        )
+        use Command::{Ask, Undo};
+        use Request::{Console, EditSteps, Paste, Perform, Task};
+        matches!(self, Undo | Ask(_, Console { .. } | Paste { .. } | Perform { .. } | Task(..)))
+            || matches!(self, Ask(_, EditSteps(_, StepsAct::Change(_))))
     }
 
     /// Whether the command acts on the open run, or shows another point in its time.
     pub fn moves_run(&self) -> bool {
+        use Command::{Ask, Go, GoToStop, Newest, NextMark, NextTurn};
+        use Command::{Play, PlayToStop, Predict, RunToEnd, SeekTime};
+        use Request::{Branch, Find, RunEvents, Seek};
         self.acts()
-            || matches!(
-                self,
-                Command::Go(_)
-                    | Command::Play { .. }
-                    | Command::PlayToStop
-                    | Command::GoToStop { .. }
-                    | Command::Predict { .. }
-                    | Command::RunEvents { .. }
-                    | Command::Seek { .. }
-                    | Command::SeekTime { .. }
-                    | Command::Find { .. }
-                    | Command::NextMark
-                    | Command::NextTurn(_)
-                    | Command::Newest
-                    | Command::Branch { .. }
-                    | Command::RunToEnd
-            )
+            || matches!(self, Play { .. } | PlayToStop | Predict { .. } | RunToEnd | Go(_))
+            || matches!(self, GoToStop { .. } | SeekTime { .. } | NextMark | NextTurn(_) | Newest)
+            || matches!(self, Ask(_, RunEvents(_) | Seek(_) | Find(_) | Branch(..)))
     }
 
     /// Returns the ID of the command's reply, if it gets one.
     pub fn id(&self) -> Option<RequestId> {
-        match self {
-            Command::Console { id, .. }
-            | Command::Paste { id, .. }
-            | Command::Perform { id, .. }
-            | Command::Task { id, .. }
-            | Command::Recovery { id, .. }
-            | Command::RunEvents { id, .. }
-            | Command::Seek { id, .. }
-            | Command::Find { id, .. }
-            | Command::Branch { id, .. }
-            | Command::Marks { id }
-            | Command::Steps { id }
-            | Command::EditSteps { id, .. }
-            | Command::Requests { id, .. }
-            | Command::Link { id }
-            | Command::Share { id, .. }
-            | Command::Caption { id, .. }
-            | Command::LinkText { id, .. }
-            | Command::Follow { id, .. }
-            | Command::Metrics { id }
-            | Command::Open { id, .. }
-            | Command::Reset { id }
-            | Command::Begin { id, .. }
-            | Command::Text { id }
-            | Command::Flushed { id }
-            | Command::StopAtLine { id, .. }
-            | Command::Moves { id, .. }
-            | Command::Exercise { id, .. }
-            | Command::StoryStop { id, .. }
-            | Command::Disk { id, .. }
-            | Command::Archive { id, .. }
-            | Command::State { id }
-            | Command::Trail { id }
-            | Command::Fingerprint { id }
-            | Command::Sessions { id }
-            | Command::Stored { id, .. }
-            | Command::Return { id }
-            | Command::Save { id }
-            | Command::Keep { id } => Some(*id),
-            Command::Tab { .. }
-            | Command::Hello
-            | Command::Welcome
-            | Command::Visit { .. }
-            | Command::Enter
-            | Command::Leave
-            | Command::Rest(..)
-            | Command::Go(..)
-            | Command::ListSteps(..)
-            | Command::CrashTest(..)
-            | Command::Undo
-            | Command::DeclineOffer
-            | Command::AutoSpeed
-            | Command::FixedSpeed(_)
-            | Command::Play { .. }
-            | Command::PlayToStop
-            | Command::GoToStop { .. }
-            | Command::Predict { .. }
-            | Command::Pause
-            | Command::SeekTime { .. }
-            | Command::NextMark
-            | Command::RunToEnd
-            | Command::Beside(_)
-            | Command::Newest
-            | Command::CancelReplay
-            | Command::Relink(_)
-            | Command::Select(..)
-            | Command::Unfollow
-            | Command::Forwarded(..)
-            | Command::NextTurn(..)
-            | Command::Reopen(..)
-            | Command::Discard(..)
-            | Command::ContinueInMemory
-            | Command::TakeOver => None,
-        }
+        if let Command::Ask(id, _) = self { Some(*id) } else { None }
     }
 }
 
@@ -200,6 +93,6 @@ mod tests {
             assert!(!is_stale(Target::Seen(open), command.clone()));
             assert!(!is_stale(Target::Open, command));
         }
-        assert!(!is_stale(Target::Seen(None), Command::Return { id: 1 }));
+        assert!(!is_stale(Target::Seen(None), Command::Ask(1, Request::Return)));
     }
 }

@@ -3,11 +3,10 @@
 use phrase::Phrase;
 use serde::{Deserialize, Serialize};
 use sim_view::Node;
-use sim_view::timeline::{BranchId, Mark};
 
 use crate::{
     Answer, Caption, ConsoleAnswer, Entry, Refusal, RequestId, RunId, RunKind, SessionId,
-    StorageStatus, StoredSession, Unsaved,
+    StorageStatus, StoredSession, Timeline, Unsaved,
 };
 
 /// A message from the worker to the UI.
@@ -61,20 +60,7 @@ pub enum Event {
         result: Result<Answer, Refusal>,
     },
     /// The timeline's data. Sent when it changes.
-    Timeline {
-        /// In the order in which they began.
-        branches: Vec<BranchView>,
-        /// The current branch.
-        on: BranchId,
-        /// The branch with the later actions, if an action in the past has just started the current branch.
-        left: Option<BranchId>,
-        /// Whether a store would have no room for the current branch, once another branch starts.
-        is_full: bool,
-        /// The current branch's markers, oldest first.
-        marks: Vec<Mark>,
-        /// The times and lines of the scenario's next commands. Some may have run since.
-        planned: Vec<(u64, String)>,
-    },
+    Timeline(Timeline),
     /// The console transcript up to the current event, oldest first. Sent when it changes, and before the reply to a
     /// console line.
     Console(Vec<ConsoleLine>),
@@ -100,29 +86,6 @@ pub struct Usage {
     pub name: String,
     /// Its grammar, on one line.
     pub usage: String,
-}
-
-/// A summary of a branch.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct BranchView {
-    /// The branch's ID.
-    pub id: BranchId,
-    /// The branch's name, which the user can change.
-    pub name: String,
-    /// The event after which it diverged from its parent.
-    pub began: Option<u64>,
-    /// The number of the latest event.
-    pub newest: u64,
-    /// The virtual time of the latest event.
-    pub newest_ns: u64,
-    /// The number of recorded actions.
-    pub actions: usize,
-    /// Whether the store omits the branch, because the branches' disks are too large.
-    pub is_omitted: bool,
-    /// A number that changes with the list of requests. It is 0 while the list is empty.
-    pub request_changes: u64,
-    /// The time of the last action of an external client that has not run yet.
-    pub last_request_ns: Option<u64>,
 }
 
 /// A description of servers booted from data directories.
@@ -168,7 +131,7 @@ pub enum Opening {
         message: Phrase,
     },
     /// No session is open because the saved cluster failed to open; [`StorageStatus`] has the reason. The user chooses among
-    /// [`crate::Command::ContinueInMemory`], [`crate::Command::TakeOver`] and [`crate::Command::Begin`].
+    /// [`crate::Command::ContinueInMemory`], [`crate::Command::TakeOver`] and [`crate::Request::Begin`].
     Waiting,
 }
 

@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use crate::Booted;
 use crate::reader::Backup;
 
-/// What [`Command::Open`](crate::Command::Open) opens.
+/// What [`Request::Open`](crate::Request::Open) opens.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Source {
     /// A scenario, which is paused at its start, or a link, which is paused at its point in time.

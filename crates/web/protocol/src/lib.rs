@@ -9,12 +9,12 @@
 //! The ordering rules are:
 //!
 //! - The UI sends nothing before [`Event::Ready`]. Its first command is [`Command::Tab`].
-//! - A command with an `id` gets exactly one [`Event::Reply`] with that ID. Replies can arrive in any order.
+//! - A [`Request`] gets exactly one [`Event::Reply`]. Replies can arrive in any order.
 //! - Each command names the run that the user saw. The worker drops a command for any other run; see [`Envelope`].
 //! - A run's first frame comes before the reply to the command that opened it, unless a failed store withholds it.
 //! - Between [`Command::Leave`] and its [`Event::Left`], frames and events describe a run that the user has left, and
 //!   the UI drops them.
-//! - The effect of a command without an `id` appears in the next frame.
+//! - The effect of any other command appears in the next frame.
 //! - Any write that a reply or frame shows as acknowledged is already in IndexedDB, unless [`StorageStatus`] has
 //!   reported that the session is in memory.
 //!
@@ -34,28 +34,29 @@ mod limit;
 pub mod quantity;
 pub mod reader;
 mod reply;
+mod request;
 pub mod search;
 mod speed;
 mod storage;
+mod timeline;
 mod wire;
 
 pub use caption::Caption;
-pub use command::{
-    BranchAct, Command, ExerciseAct, Move, ROWS_MAX, RUN_EVENTS_MAX, RequestId, Selection,
-    SessionAct, StepsAct,
-};
+pub use command::{Command, Move, ROWS_MAX, RequestId, Selection};
 pub use crash_test::{CrashTestAct, CrashTestLink};
 pub use envelope::{Envelope, RunId, Target};
-pub use event::{Booted, BranchView, ConsoleLine, Event, Opening, Recovery, Usage};
+pub use event::{Booted, ConsoleLine, Event, Opening, Recovery, Usage};
 pub use frame::{Frame, FrameError, Playback, Span};
 pub use kind::{Rules, RunKind, Saved, Source};
 pub use limit::{Limit, TooLarge};
 pub use reply::{Answer, ConsoleAnswer, NodeState, Refusal, SessionState};
+pub use request::{BranchAct, ExerciseAct, RUN_EVENTS_MAX, Request, SessionAct, StepsAct};
 pub use speed::{Speed, SpeedError};
 pub use storage::{
     Entry, MAGIC, MemoryReason, SessionId, SessionLocation, StorageStatus, StoredSession, Unsaved,
     UnsavedRun,
 };
+pub use timeline::{BranchView, Timeline};
 pub use wire::{pack, pack_with_file, unpack, unpack_with_file};
 
 /// A placeholder that a panel replaces with markup, such as a link.

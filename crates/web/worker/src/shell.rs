@@ -36,7 +36,7 @@ use web_sys::{Blob, BroadcastChannel, DedicatedWorkerGlobalScope, MessageEvent};
 
 use self::failure::{IS_DEAD, LIFELINE};
 use super::session::{Output, Session, TURN_MS};
-use web_protocol::{Answer, Command, Event, MemoryReason, Refusal, RequestId, Selection};
+use web_protocol::{Answer, Command, Event, MemoryReason, Refusal, Request, RequestId, Selection};
 use web_protocol::{
     Entry, Envelope, RunId, Target, Unsaved, pack, pack_with_file, unpack_with_file,
 };
@@ -82,7 +82,7 @@ struct Shell {
     run: Cell<RunId>,
     /// The last [`Event::Unsaved`].
     unsaved: RefCell<Unsaved>,
-    selection: RefCell<Selection>,
+    selection: Cell<Selection>,
     /// The stored session that this tab returns to, once known.
     home: Cell<Option<u32>>,
     /// That session's entry, as the list last had it.
@@ -112,7 +112,7 @@ impl Shell {
             files: RefCell::default(),
             run: Cell::default(),
             unsaved: RefCell::default(),
-            selection: RefCell::default(),
+            selection: Cell::default(),
             home: Cell::new(None),
             entry: RefCell::default(),
             tabs: RefCell::default(),
@@ -226,13 +226,13 @@ impl Shell {
 
     /// Opens the user's cluster before any queued command. No request waits for the reply.
     fn return_next(&self) {
-        let command = Command::Return { id: 0 };
+        let command = Command::Ask(0, Request::Return);
         self.commands.borrow_mut().push_front(Envelope { target: Target::Open, command });
     }
 
     fn obey(self: &Rc<Self>, command: Command) {
         if let Command::Select(selection) = &command {
-            self.selection.borrow_mut().clone_from(selection);
+            self.selection.set(*selection);
         }
         if let Command::Rest(is_resting) = command {
             self.is_resting.set(is_resting);
@@ -276,23 +276,26 @@ impl Shell {
             Command::Visit { link } => Box::pin(self.visit_or_enter(link)),
             Command::Enter => Box::pin(self.enter()),
             Command::Leave => Box::pin(self.leave()),
-            Command::Open { id, source } => self.open(id, source),
-            Command::Reset { .. } => Box::pin(self.begin(None, true)),
-            Command::Begin { cluster, .. } => Box::pin(self.begin(cluster, false)),
-            Command::Keep { .. } if self.session.borrow().is_some() => Box::pin(self.keep()),
-            Command::Return { .. } => Box::pin(self.come_home(Ask::IfAvailable)),
+            Command::Ask(id, Request::Open(source)) => self.open(id, source),
+            Command::Ask(_, Request::Reset) => Box::pin(self.begin(None, true)),
+            Command::Ask(_, Request::Begin(cluster)) => Box::pin(self.begin(cluster, false)),
+            Command::Ask(_, Request::Keep) if self.session.borrow().is_some() => {
+                Box::pin(self.keep())
+            }
+            Command::Ask(_, Request::Return) => Box::pin(self.come_home(Ask::IfAvailable)),
             Command::TakeOver => Box::pin(self.come_home(Ask::Steal)),
             Command::Reopen(run) => Box::pin(self.reopen_changed(run)),
             Command::Discard(runs) => return self.parking.borrow_mut().changed.discard(&runs),
-            Command::Sessions { .. } => {
+            Command::Ask(_, Request::Sessions) => {
                 Box::pin(async { Ok(Answer::Sessions(self.list().await?)) })
             }
-            Command::Stored { id, session, act } => Box::pin(self.do_with(id, session, act)),
+            Command::Ask(id, Request::Stored(session, act)) => {
+                Box::pin(self.do_with(id, session, act))
+            }
             Command::ContinueInMemory => return self.begin_in_memory(MemoryReason::Chosen),
             _ => {
-                let message =
-                    say!("no cluster is open: choose what to do in the notice on the page");
-                return self.refuse(&command, Refusal::NotPossible { message });
+                let why = say!("no cluster is open: choose what to do in the notice on the page");
+                return self.refuse(&command, why.into());
             }
         };
         let result = opening.await;

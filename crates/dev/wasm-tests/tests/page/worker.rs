@@ -4,7 +4,7 @@ use js_sys::{Array, Function, Uint8Array};
 use sim::scenario::Scenario;
 use wasm_bindgen::JsValue;
 use web_protocol::{
-    Answer, Command, Envelope, Event, MemoryReason, Opening, RunId, Source, pack, unpack,
+    Answer, Command, Envelope, Event, MemoryReason, Opening, Request, RunId, Source, pack, unpack,
 };
 use web_worker::position::Time;
 use web_worker::run::Run;
@@ -65,7 +65,7 @@ impl Worker {
     fn execute(&mut self, command: Command) {
         match self.session.command(command) {
             None => {}
-            Some(Command::Open { id, source: Source::Text(text) }) => {
+            Some(Command::Ask(id, Request::Open(Source::Text(text)))) => {
                 self.session = open(&text);
                 self.announce();
                 self.send(&Event::Reply { id, result: Ok(Answer::Done) });

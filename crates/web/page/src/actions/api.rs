@@ -18,7 +18,7 @@ use web_sys::{Blob, File};
 
 use crate::actions::scenarios;
 use crate::bridge::Bridge;
-use web_protocol::{Answer, Command, ConsoleAnswer, Refusal, Source, Speed};
+use web_protocol::{Answer, Command, ConsoleAnswer, Refusal, Request, Source, Speed};
 
 use results::{CommandResult, Marker, RequestTrace, ScenarioSummary, StepRow, to_js};
 
@@ -46,16 +46,16 @@ pub(crate) fn install(
         let text = what.as_string();
         let text = text.ok_or_else(|| wanted("a scenario, a link or a saved session"))?;
         let text = scenario_named(&text).await?.unwrap_or(text);
-        done(bridge.request(|id| Command::Open { id, source: Source::Text(text) }).await)
+        done(bridge.request(Request::Open(Source::Text(text))).await)
     })?;
     call(&api, bridge, "save", |bridge, _| async move {
-        bridge.request_file(|id| Command::Save { id }).await.map(JsValue::from).map_err(refused)
+        bridge.request_file(Request::Save).await.map(JsValue::from).map_err(refused)
     })?;
     call(&api, bridge, "run", |bridge, line| {
         let line = line.as_string().ok_or_else(|| wanted("a console line"));
         async move {
             let line = line?;
-            console(bridge.request(|id| Command::Console { id, at: None, line, drive: true }).await)
+            console(bridge.request(Request::Console { at: None, line, drive: true }).await)
         }
     })?;
     call(&api, bridge, "play", |bridge, speed| {
@@ -73,59 +73,65 @@ pub(crate) fn install(
         let count = if count.is_undefined() { Ok(1) } else { whole(&count) };
         async move {
             let count = u32::try_from(count?).map_err(|_| wanted("a smaller number of events"))?;
-            done(bridge.request(|id| Command::RunEvents { id, count }).await)
+            done(bridge.request(Request::RunEvents(count)).await)
         }
     })?;
     call(&api, bridge, "seek", |bridge, event| {
         let event = whole(&event);
         async move {
             let event = event?;
-            done(bridge.request(|id| Command::Seek { id, event }).await)
+            done(bridge.request(Request::Seek(event)).await)
         }
     })?;
     call(&api, bridge, "marks", |bridge, _| async move {
-        let answer = bridge.request(|id| Command::Marks { id }).await.map_err(refused)?;
+        let answer = bridge.request(Request::Marks).await.map_err(refused)?;
         let Answer::Marks(marks) = answer else { return Err(unexpected()) };
         to_js(&marks.iter().map(Marker::of).collect::<Vec<_>>())
     })?;
     call(&api, bridge, "steps", |bridge, _| async move {
-        let answer = bridge.request(|id| Command::Steps { id }).await.map_err(refused)?;
+        let answer = bridge.request(Request::Steps).await.map_err(refused)?;
         let Answer::Steps(rows) = answer else { return Err(unexpected()) };
         to_js(&rows.iter().filter(|row| !row.is_setting()).map(StepRow::of).collect::<Vec<_>>())
     })?;
     call(&api, bridge, "metrics", |bridge, _| async move {
-        text(bridge.request(|id| Command::Metrics { id }).await)
+        text(bridge.request(Request::Metrics).await)
     })?;
     call(&api, bridge, "scenarios", |_, _| async move {
         let scenarios = scenarios::load().await.map_err(|why| Error::new(&why))?;
         to_js(&scenarios.iter().map(ScenarioSummary::of).collect::<Vec<_>>())
     })?;
     call(&api, bridge, "state", |bridge, _| async move {
-        let answer = bridge.request(|id| Command::State { id }).await.map_err(refused)?;
+        let answer = bridge.request(Request::State).await.map_err(refused)?;
         let Answer::State(state) = answer else { return Err(unexpected()) };
         to_js(&state)
     })?;
     call(&api, bridge, "trail", |bridge, _| async move {
-        let answer = bridge.request(|id| Command::Trail { id }).await.map_err(refused)?;
+        let answer = bridge.request(Request::Trail).await.map_err(refused)?;
         let Answer::Trail(trail) = answer else { return Err(unexpected()) };
         to_js(&trail.as_deref().map(RequestTrace::of))
     })?;
     call(&api, bridge, "fingerprint", |bridge, _| async move {
-        text(bridge.request(|id| Command::Fingerprint { id }).await)
+        text(bridge.request(Request::Fingerprint).await)
     })?;
-    call(&api, bridge, "link", |bridge, _| async move {
-        text(bridge.request(|id| Command::Link { id }).await)
-    })?;
+    call(
+        &api,
+        bridge,
+        "link",
+        |bridge, _| async move { text(bridge.request(Request::Link).await) },
+    )?;
     call(&api, bridge, "importFile", move |_, file| {
         let opened = file.dyn_into::<File>().map(&import);
         async move { opened.map_err(|_| wanted("a File"))?.await.map_err(|why| Error::new(&why).into()) }
     })?;
     call(&api, bridge, "flushed", |bridge, _| async move {
-        done(bridge.request(|id| Command::Flushed { id }).await)
+        done(bridge.request(Request::Flushed).await)
     })?;
-    call(&api, bridge, "reset", |bridge, _| async move {
-        done(bridge.request(|id| Command::Reset { id }).await)
-    })?;
+    call(
+        &api,
+        bridge,
+        "reset",
+        |bridge, _| async move { done(bridge.request(Request::Reset).await) },
+    )?;
     Reflect::set(&js_sys::global(), &"quorarium".into(), &api.object).map(|_| ())
 }
 
@@ -185,7 +191,7 @@ pub(crate) async fn content(file: &Blob, bytes_max: usize) -> Result<Vec<u8>, Ph
 
 /// Resolves when the worker has processed all earlier commands.
 async fn taken(bridge: &Bridge) -> Result<JsValue, JsValue> {
-    bridge.request(|id| Command::State { id }).await.map_err(refused)?;
+    bridge.request(Request::State).await.map_err(refused)?;
     Ok(JsValue::UNDEFINED)
 }
 

@@ -10,7 +10,7 @@ use crate::model::layout::{Layout, Origin};
 use crate::model::page::{Page, PageEvent};
 use crate::words;
 use phrase::Say as _;
-use web_protocol::{Command, ExerciseAct};
+use web_protocol::{ExerciseAct, Request};
 
 use super::{Actions, browser};
 
@@ -57,12 +57,11 @@ pub(crate) fn use_kept_attempt(page: &Page, actions: &Actions) {
 
 fn restore(actions: &Actions, lines: &[String], is_exercise: bool) {
     let actions = actions.clone();
-    let reply = actions.request(|id| {
-        if is_exercise {
-            Command::Exercise { id, act: ExerciseAct::Replace(lines.to_vec()) }
-        } else {
-            Command::Moves { id, lines: lines.to_vec(), is_fixed: false, is_animated: false }
-        }
+    let lines = lines.to_vec();
+    let reply = actions.request(if is_exercise {
+        Request::Exercise(ExerciseAct::Replace(lines))
+    } else {
+        Request::Moves { lines, is_fixed: false, is_animated: false }
     });
     actions.clone().spawn(async move {
         if let Err(refusal) = reply.await {

@@ -2,7 +2,7 @@
 
 use phrase::Say as _;
 use sim_view::CrashOptions;
-use web_protocol::{Answer, Command, CrashTestAct, Refusal, Source};
+use web_protocol::{Answer, Command, CrashTestAct, Refusal, Request, Source};
 
 use super::{Actions, browser};
 use crate::model::address::Address;
@@ -40,22 +40,20 @@ pub(crate) fn watch(actions: &Actions) {
 async fn open_recovery(actions: &Actions) -> Result<(), Refusal> {
     let page = actions.page();
     let screen = page.workbench_screen(None);
-    let Answer::Link(text) = actions.request(|id| Command::Recovery { id, screen }).await? else {
+    let Answer::Link(text) = actions.request(Request::Recovery(screen)).await? else {
         return Ok(());
     };
     // A saved cluster waits for the user's return. The way back to an unsaved run is a link in the history.
     if page.in_memory() && page.navigation.layout == Layout::Workbench {
         let screen = page.screen();
-        if let Answer::Shared { link: grid, .. } =
-            actions.request(|id| Command::Share { id, screen }).await?
-        {
+        if let Answer::Shared { link: grid, .. } = actions.request(Request::Share(screen)).await? {
             actions.send(Command::Relink(grid.clone()));
             browser::set_address(&Address::Link(grid), false);
         }
     }
     browser::set_address(&Address::Link(text.clone()), true);
     actions.dispatch(PageEvent::Watching);
-    actions.request(|id| Command::Open { id, source: Source::Text(text) }).await?;
+    actions.request(Request::Open(Source::Text(text))).await?;
     actions.send(Command::Play { speed: None });
     Ok(())
 }

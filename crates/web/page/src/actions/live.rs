@@ -4,14 +4,14 @@
 
 use std::time::Duration;
 
-use gloo::net::http::Request;
+use gloo::net::http;
 use phrase::{Phrase, Say as _, Text};
 use wasm_bindgen_futures::spawn_local;
 
 use crate::bridge::Bridge;
 use crate::model::page::PageEvent;
 use crate::words;
-use web_protocol::{Answer, Command, Refusal, Source};
+use web_protocol::{Answer, Command, Refusal, Request, Source};
 
 use super::{Actions, browser, navigation};
 
@@ -45,12 +45,9 @@ async fn follow(actions: &Actions) -> Result<(), Phrase> {
         .split_inclusive('\n')
         .take_while(|line| line.starts_with(char::is_alphabetic))
         .collect();
-    actions
-        .request(|id| Command::Open { id, source: Source::Text(text) })
-        .await
-        .map_err(refused)?;
+    actions.request(Request::Open(Source::Text(text))).await.map_err(refused)?;
     while let Answer::Followed(known, lines) =
-        actions.request(|id| Command::Follow { id, piece, begins }).await.map_err(refused)?
+        actions.request(Request::Follow { piece, begins }).await.map_err(refused)?
     {
         for (id, line) in lines {
             let actions = actions.clone();
@@ -70,7 +67,7 @@ async fn follow(actions: &Actions) -> Result<(), Phrase> {
 /// Sends a request to `quorarium lab`. `no_answer` is the error if another server responds, or none.
 pub(super) async fn post(path: &str, body: &str, no_answer: Text) -> Result<String, Phrase> {
     let answer = async {
-        let response = Request::post(path).body(body)?.send().await?;
+        let response = http::Request::post(path).body(body)?.send().await?;
         Ok::<_, gloo::net::Error>((response.status(), response.text().await?))
     };
     match answer.await {

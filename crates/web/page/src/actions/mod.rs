@@ -37,7 +37,7 @@ use crate::model::card::{Card, Share};
 use crate::model::engine::ENGINES;
 use crate::model::page::{Page, PageEvent};
 use crate::words::{self, EngineText};
-use web_protocol::{Answer, Command, Refusal, RequestId};
+use web_protocol::{Answer, Command, Refusal, Request, RequestId};
 
 use reader::Reader;
 use searcher::Searcher;
@@ -114,7 +114,7 @@ impl Actions {
     /// Downloads the sizes of all servers through the run.
     pub(crate) fn save_metrics(&self) {
         let actions = self.clone();
-        let reply = self.request(|id| Command::Metrics { id });
+        let reply = self.request(Request::Metrics);
         self.spawn(async move {
             if let Ok(Answer::Text(table)) = reply.await {
                 actions.download("quorarium-metrics.csv", table.as_bytes());
@@ -159,8 +159,8 @@ impl Actions {
     }
 
     /// Sends a request to the worker and returns its ID.
-    pub(crate) fn ask(&self, command: impl FnOnce(RequestId) -> Command) -> RequestId {
-        self.worker.as_ref().map_or(0, |worker| worker.ask(command))
+    pub(crate) fn ask(&self, request: Request) -> RequestId {
+        self.worker.as_ref().map_or(0, |worker| worker.ask(request))
     }
 
     /// Executes a scenario command on behalf of a button.
@@ -171,7 +171,7 @@ impl Actions {
             .scene
             .as_ref()
             .and_then(|scene| Some((scene.action.number, scene.action.stage.as_ref()?.0)));
-        self.ask(|id| Command::Perform { id, line, seen });
+        self.ask(Request::Perform { line, seen });
     }
 
     /// Executes a scenario command. At the speed *Auto*, its stages play even if the user has paused.
@@ -223,8 +223,7 @@ impl Actions {
 
     fn send_task(&self, task: Task, options: TaskOptions, refused: impl FnOnce() + 'static) {
         browser::ask_to_keep();
-        let (actions, reply) =
-            (self.clone(), self.request(|id| Command::Task { id, task, options }));
+        let (actions, reply) = (self.clone(), self.request(Request::Task(task, options)));
         self.dispatch(PageEvent::Acted);
         self.spawn(async move {
             let Err(refusal) = reply.await else { return };
@@ -237,15 +236,15 @@ impl Actions {
     }
 
     /// Sends a request, and shows a notice if the worker rejects it.
-    pub(crate) fn try_to(&self, command: impl FnOnce(RequestId) -> Command) {
-        self.spawn(said(self.clone(), self.request(command)));
+    pub(crate) fn try_to(&self, request: Request) {
+        self.spawn(said(self.clone(), self.request(request)));
     }
 
     /// Sends a request and waits for the reply.
-    pub(crate) fn request(&self, command: impl FnOnce(RequestId) -> Command) -> ReplyFuture {
+    pub(crate) fn request(&self, request: Request) -> ReplyFuture {
         let refusal = || Refusal::NotPossible { message: words::NO_WORKER.into() };
         match &self.worker {
-            Some(worker) => worker.request(command),
+            Some(worker) => worker.request(request),
             None => Box::pin(std::future::ready(Err(refusal()))),
         }
     }
@@ -269,18 +268,18 @@ impl Actions {
     /// Requests a link to the current point in time for the Share dialog.
     pub(crate) fn share(&self) {
         let screen = self.page().screen();
-        let id = self.ask(|id| Command::Share { id, screen });
+        let id = self.ask(Request::Share(screen));
         self.dispatch(PageEvent::Open(Card::Share(Share::Asked(id))));
     }
 
     /// Downloads the session as a file.
     pub(crate) fn save(&self) {
-        self.download_session(|id| Command::Save { id });
+        self.download_session(Request::Save);
     }
 
     /// Downloads the session file that a command asks for.
-    fn download_session(&self, command: impl FnOnce(RequestId) -> Command) {
-        let Some(coming) = self.worker.as_ref().map(|worker| worker.request_file(command)) else {
+    fn download_session(&self, request: Request) {
+        let Some(coming) = self.worker.as_ref().map(|worker| worker.request_file(request)) else {
             return;
         };
         let actions = self.clone();
@@ -301,7 +300,7 @@ impl Actions {
     pub(crate) fn open_disk(&self, node: Node) {
         let actions = self.clone();
         self.spawn(async move {
-            let files = match actions.request(|id| Command::Disk { id, node }).await {
+            let files = match actions.request(Request::Disk(node)).await {
                 Ok(Answer::Disk(files)) => files,
                 Ok(_) => return,
                 Err(refusal) => return actions.dispatch(PageEvent::Refused(refusal.say())),
@@ -323,7 +322,7 @@ impl Actions {
         let modified =
             std::time::Duration::from_secs_f64(js_sys::Date::now().max(0.0) / 1_000.0).as_secs();
         self.spawn(async move {
-            match actions.request(|id| Command::Archive { id, node, modified }).await {
+            match actions.request(Request::Archive(node, modified)).await {
                 Ok(Answer::File(bytes)) => actions.download(&format!("{node}.tar.gz"), &bytes),
                 Ok(_) => {}
                 Err(refusal) => actions.dispatch(PageEvent::Refused(refusal.say())),
@@ -333,7 +332,7 @@ impl Actions {
 
     /// Seeks to an event. No error is shown if a later seek supersedes this one.
     pub(crate) fn go_to(&self, event: u64) {
-        drop(self.request(|id| Command::Seek { id, event }));
+        drop(self.request(Request::Seek(event)));
     }
 
     /// Returns a click handler that sends a command to the worker.
@@ -342,9 +341,9 @@ impl Actions {
     }
 
     /// Runs a pasted script, and adds its lines to the prompt's history.
-    pub(crate) fn paste(&self, command: impl FnOnce(RequestId) -> Command) {
+    pub(crate) fn paste(&self, request: Request) {
         browser::ask_to_keep();
-        let (actions, reply) = (self.clone(), self.request(command));
+        let (actions, reply) = (self.clone(), self.request(request));
         self.spawn(async move {
             match reply.await {
                 Ok(Answer::Pasted(lines, skipped)) => {
@@ -368,7 +367,7 @@ impl Actions {
     pub(crate) fn console(&self, at: Option<Node>, line: &str) {
         let typed = line.to_owned();
         browser::ask_to_keep();
-        self.ask(|id| Command::Console { id, at, line: typed, drive: false });
+        self.ask(Request::Console { at, line: typed, drive: false });
         self.dispatch(PageEvent::Asked(line.to_owned()));
         // A lesson leaves its run paused, and its task expects a response.
         if self.page().story.trial.is_some() {

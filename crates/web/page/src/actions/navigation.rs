@@ -16,7 +16,7 @@ use crate::model::layout::{Layout, Origin};
 use crate::model::page::{Page, PageEvent};
 use crate::model::scenarios::{DRAFT, Scenario, named};
 use crate::words;
-use web_protocol::{Answer, Command, Source};
+use web_protocol::{Answer, Command, Request, Source};
 
 use super::{Actions, browser, live, scenarios, site, story};
 
@@ -147,7 +147,7 @@ fn return_to_workbench(actions: &Actions) {
     let is_link = navigation.origin == Origin::Link && !navigation.layout.is_list();
     if is_story || is_link || navigation.is_loading || navigation.is_recovery() {
         actions.leave(PageEvent::Left(Layout::Workbench));
-        actions.ask(|id| Command::Return { id });
+        actions.ask(Request::Return);
     } else {
         open_workbench(actions);
     }
@@ -237,7 +237,7 @@ pub(crate) fn start_draft(actions: &Actions, text: String, step: Option<u32>) {
             refuse_story(&opener, DRAFT, why);
             return opener.dispatch(PageEvent::Open(Card::Editor));
         }
-        let first = opener.request(|id| Command::StopAtLine { id, line: 0 }).await;
+        let first = opener.request(Request::StopAtLine(0)).await;
         if let Ok(Answer::Stop(Some(_))) = first {
             show_step(&opener, step);
         } else {
@@ -294,10 +294,7 @@ fn show_step(actions: &Actions, step: Option<u32>) {
 }
 
 async fn load(actions: &Actions, text: String) -> Result<(), Phrase> {
-    actions
-        .request(|id| Command::Open { id, source: Source::Text(text) })
-        .await
-        .map_err(|refusal| refusal.say())?;
+    actions.request(Request::Open(Source::Text(text))).await.map_err(|refusal| refusal.say())?;
     actions.dispatch(PageEvent::Loaded);
     Ok(())
 }

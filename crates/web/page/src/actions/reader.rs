@@ -22,12 +22,12 @@ use crate::model::directory::{ROWS, ReadingEvent};
 use crate::model::layout::Drawer;
 use crate::model::page::{Page, PageEvent};
 use crate::words;
-use web_protocol::MAGIC;
 use web_protocol::decoder::Tab;
 use web_protocol::reader::{
     Backup, Bootable, KUBERNETES, Past, Question, ReaderReply, Rewrite, Server,
 };
 use web_protocol::{Answer, Command, Refusal, Source, Speed};
+use web_protocol::{MAGIC, Request};
 
 use super::browser;
 use super::decoder::Decoder;
@@ -305,7 +305,7 @@ impl Inner {
         let text = bytes.and_then(|bytes| decode_text(&bytes));
         match (text, &self.worker) {
             (Ok(text), Some(worker)) => {
-                worker.ask(|id| Command::Open { id, source: Source::Text(text) });
+                worker.ask(Request::Open(Source::Text(text)));
             }
             (Ok(_), None) => {}
             (Err(why), _) => {
@@ -394,7 +394,7 @@ impl Inner {
                 step_to_leader(&worker).await;
                 inner.page.dispatch(PageEvent::Asked(line.clone()));
                 inner.page.dispatch(PageEvent::Drawer(Some(Drawer::Console)));
-                worker.ask(|id| Command::Console { id, at: None, line, drive: false });
+                worker.ask(Request::Console { at: None, line, drive: false });
             }
             // At the default speed, the first election would take many seconds.
             worker.send(Command::Play { speed: Some(Speed { num: 1, den: 1 }) });
@@ -404,7 +404,7 @@ impl Inner {
     /// Passes the files copied by the reader to the simulation worker.
     fn rehearse(self: &Rc<Self>, backup: Backup) {
         let (inner, Some(worker)) = (Rc::clone(self), &self.worker) else { return };
-        let opened = worker.request(|id| Command::Open { id, source: Source::Backup(backup) });
+        let opened = worker.request(Request::Open(Source::Backup(backup)));
         spawn_local(async move {
             let opened = opened.await;
             inner.session.take();
@@ -527,8 +527,8 @@ impl Session {
 async fn step_to_leader(worker: &Bridge) {
     for _ in 0..100 {
         // A refusal means that the cluster was closed, and the next request is refused too.
-        let _ = worker.request(|id| Command::RunEvents { id, count: 16 }).await;
-        match worker.request(|id| Command::State { id }).await {
+        let _ = worker.request(Request::RunEvents(16)).await;
+        match worker.request(Request::State).await {
             Ok(Answer::State(state)) if state.leader.is_none() => {}
             _ => return,
         }

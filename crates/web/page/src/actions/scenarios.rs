@@ -10,7 +10,7 @@ use crate::model::page::PageEvent;
 use crate::model::scenarios::{Scenario, named, parse};
 
 use crate::words;
-use web_protocol::{Answer, Command, Source};
+use web_protocol::{Answer, Request, Source};
 
 use super::{Actions, draft, site};
 
@@ -47,14 +47,14 @@ pub(crate) fn draft_from(actions: &Actions, name: &'static str) {
 
 /// Opens a scenario.
 pub(crate) fn run(actions: &Actions, text: String) {
-    actions.try_to(move |id| Command::Open { id, source: Source::Text(text) });
+    actions.try_to(Request::Open(Source::Text(text)));
 }
 
 /// Runs the open run again from its beginning, without its injected bugs.
 pub(crate) fn run_without_bugs(actions: &Actions) {
     let actions = actions.clone();
     actions.clone().spawn(async move {
-        match actions.request(|id| Command::Text { id }).await {
+        match actions.request(Request::Text).await {
             Ok(Answer::Text(text)) => run(&actions, words::fixed(&Scenario::of("", "", &text))),
             Ok(_) => {}
             Err(refusal) => actions.dispatch(PageEvent::Refused(refusal.say())),
@@ -63,12 +63,8 @@ pub(crate) fn run_without_bugs(actions: &Actions) {
 }
 
 /// Fetches the scenario text that a command asks for.
-pub(crate) fn fetch_text(
-    actions: Actions,
-    command: impl FnOnce(web_protocol::RequestId) -> Command,
-    now: UseStateHandle<Option<Rc<str>>>,
-) {
-    let coming = actions.request(command);
+pub(crate) fn fetch_text(actions: Actions, request: Request, now: UseStateHandle<Option<Rc<str>>>) {
+    let coming = actions.request(request);
     spawn_local(async move {
         match coming.await {
             Ok(Answer::Text(text)) => now.set(Some(text.into())),

@@ -9,7 +9,7 @@ use crate::bridge::{self, Program, WorkerEvent};
 use crate::model::page::PageEvent;
 use crate::model::search::RunSearch;
 use web_protocol::search::{PART, PROGRAM, Question, Search};
-use web_protocol::{Answer, Command};
+use web_protocol::{Answer, Request};
 
 use super::Actions;
 
@@ -23,7 +23,7 @@ pub(crate) fn begin(actions: &Actions, fate: &Failure, question: Question) {
     actions.dispatch(PageEvent::Search(Some(RunSearch::new(fate, question))));
     let (actions, fate) = (actions.clone(), fate.clone());
     wasm_bindgen_futures::spawn_local(async move {
-        if let Ok(Answer::Text(text)) = actions.request(|id| Command::Text { id }).await {
+        if let Ok(Answer::Text(text)) = actions.request(Request::Text).await {
             start(&actions, Search { text, fate, question });
         }
     });

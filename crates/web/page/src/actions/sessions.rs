@@ -5,7 +5,7 @@ use phrase::Say as _;
 use crate::model::address::Address;
 use crate::model::card::Card;
 use crate::model::page::PageEvent;
-use web_protocol::{Answer, Command, RequestId, SessionAct, SessionId};
+use web_protocol::{Answer, Request, SessionAct, SessionId};
 
 use super::{Actions, browser};
 
@@ -14,7 +14,7 @@ pub(crate) const SESSION_FILE: &str = "session.quorarium";
 
 /// Opens or refreshes the sessions dialog.
 pub(crate) fn show(actions: &Actions) {
-    carry_out(actions, false, |id| Command::Sessions { id });
+    carry_out(actions, false, Request::Sessions);
 }
 
 /// Starts the page again after its worker has stopped, with the sessions dialog in place of the cluster.
@@ -26,29 +26,29 @@ pub(crate) fn show_after_stop() {
 
 /// Creates a session, from an engine's default cluster or from a `cluster` line.
 pub(crate) fn begin(actions: &Actions, cluster: String) {
-    carry_out(actions, true, |id| Command::Begin { id, cluster: Some(cluster) });
+    carry_out(actions, true, Request::Begin(Some(cluster)));
 }
 
 /// Stores the current run as a session.
 pub(crate) fn keep(actions: &Actions) {
-    carry_out(actions, false, |id| Command::Keep { id });
+    carry_out(actions, false, Request::Keep);
 }
 
 /// Applies an operation to a stored session. The dialog closes if another session opens.
 pub(crate) fn do_with(actions: &Actions, session: SessionId, act: SessionAct) {
     if act == SessionAct::Save {
-        return actions.download_session(|id| Command::Stored { id, session, act });
+        return actions.download_session(Request::Stored(session, act));
     }
     if act == SessionAct::Delete {
         actions.dispatch(PageEvent::Deleting(session));
     }
     let opens = matches!(act, SessionAct::Open | SessionAct::TakeOver);
-    carry_out(actions, opens, |id| Command::Stored { id, session, act });
+    carry_out(actions, opens, Request::Stored(session, act));
 }
 
 /// Sends a request, then closes or refreshes the dialog.
-fn carry_out(actions: &Actions, closes: bool, command: impl FnOnce(RequestId) -> Command) {
-    let (actions, coming) = (actions.clone(), actions.request(command));
+fn carry_out(actions: &Actions, closes: bool, request: Request) {
+    let (actions, coming) = (actions.clone(), actions.request(request));
     wasm_bindgen_futures::spawn_local(async move {
         let event = match coming.await {
             Ok(Answer::Sessions(list)) => PageEvent::Sessions(list),

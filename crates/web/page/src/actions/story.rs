@@ -11,7 +11,7 @@ use crate::model::course;
 use crate::model::page::{Page, PageEvent};
 use crate::model::scenarios::Listing;
 use crate::model::story::Trial;
-use web_protocol::{Command, ExerciseAct};
+use web_protocol::{Command, ExerciseAct, Request};
 
 use super::{Actions, browser, navigation};
 
@@ -74,12 +74,12 @@ pub(crate) fn play(actions: &Actions, kept: usize, new: Option<&str>, is_fixed: 
     let lines = moves.map(|one| one.line.as_str()).chain(new).map(str::to_owned).collect();
     let is_animated = new.is_some() && !browser::prefers_stillness();
     actions.dispatch(PageEvent::Hint(None));
-    actions.try_to(move |id| Command::Moves { id, lines, is_fixed, is_animated });
+    actions.try_to(Request::Moves { lines, is_fixed, is_animated });
 }
 
 /// Changes the attempt at the open exercise.
 pub(crate) fn practice(actions: &Actions, act: ExerciseAct) {
-    actions.try_to(move |id| Command::Exercise { id, act });
+    actions.try_to(Request::Exercise(act));
 }
 
 /// Keeps the ticks of the course in step with this browser's storage.

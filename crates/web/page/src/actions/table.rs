@@ -12,7 +12,7 @@ use crate::model::layout::Layout;
 use crate::model::page::{Page, PageEvent};
 use crate::model::view_model::Part;
 use crate::words;
-use web_protocol::{Command, Move, Playback, Speed};
+use web_protocol::{Command, Move, Playback, Request, Speed};
 
 use super::browser::{PROMPT, close_menu, focus_element, take_focus_along};
 use super::time::{play_or_pause, rung, step};
@@ -391,7 +391,7 @@ static TABLE: [Row; 28] = [
         is_possible: |page| page.visiting() || page.copies.own_cluster.is_some(),
         run: |now| match now.page.copies.own_cluster {
             Some(own) => super::sessions::do_with(now.actions, own, web_protocol::SessionAct::Open),
-            None => _ = now.actions.ask(|id| Command::Return { id }),
+            None => _ = now.actions.ask(Request::Return),
         },
         ..NOTHING
     },
@@ -549,11 +549,7 @@ fn close(Now { actions, page, .. }: &Now) {
         Page { reading, .. } if reading.covers() => actions.reader().close(),
         Page { refusal: Some(_), .. } => actions.dispatch(PageEvent::RefusalRead),
         _ if let Some(&StepsView { form: Some(_), branch, .. }) = steps(page) => {
-            actions.try_to(|id| Command::EditSteps {
-                id,
-                branch,
-                act: web_protocol::StepsAct::Close,
-            });
+            actions.try_to(Request::EditSteps(branch, web_protocol::StepsAct::Close));
         }
         Page { picked: Some(_), .. } => actions.dispatch(PageEvent::Pick(None)),
         Page { marked, drawer, inspected, navigation, .. } if marked.is_empty() => {

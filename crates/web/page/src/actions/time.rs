@@ -5,7 +5,7 @@ use yew::prelude::*;
 use crate::model::layout::Layout;
 use crate::model::page::Page;
 use crate::words;
-use web_protocol::{Command, Speed};
+use web_protocol::{Command, Request, Speed};
 
 use super::Actions;
 
@@ -36,7 +36,7 @@ pub(crate) fn use_pause_at_violation(page: &Page, actions: &Actions) {
 
 /// Executes one event.
 pub(crate) fn step(actions: &Actions) {
-    actions.ask(|id| Command::RunEvents { id, count: 1 });
+    actions.ask(Request::RunEvents(1));
 }
 
 /// Returns the next faster or slower preset speed, clamped at both ends.
@@ -66,7 +66,7 @@ pub(crate) fn find(actions: &Actions, text: &str) {
         Some(format!("event {}", page.timeline.event_with(&wanted, &scene.log, scene.event)?))
     };
     let text = by_number.or_else(by_words).unwrap_or_else(|| text.to_owned());
-    actions.try_to(|id| Command::Find { id, text });
+    actions.try_to(Request::Find(text));
 }
 
 #[cfg(test)]

@@ -31,7 +31,7 @@ pub(crate) use scope::Scope;
 use sim_view::View;
 pub(crate) use tab::note_stop;
 use wasm_bindgen::prelude::*;
-use web_protocol::{Source, pack, pack_with_file, unpack_with_file};
+use web_protocol::{Request, Source, pack, pack_with_file, unpack_with_file};
 use web_sys::{Blob, ErrorEvent, MessageEvent, Worker, WorkerOptions, WorkerType};
 
 use web_protocol::{
@@ -214,28 +214,26 @@ impl Bridge {
     }
 
     /// Sends a request and returns its ID. The handler receives the reply.
-    pub(crate) fn ask(&self, command: impl FnOnce(RequestId) -> Command) -> RequestId {
+    pub(crate) fn ask(&self, request: Request) -> RequestId {
         let id = self.inner.take_id();
-        self.send(command(id));
+        self.send(Command::Ask(id, request));
         id
     }
 
     /// Sends a request and returns the reply as a future.
-    pub(crate) fn request(&self, command: impl FnOnce(RequestId) -> Command) -> ReplyFuture {
-        let id = self.inner.take_id();
-        self.reply_to(id, command(id), None)
+    pub(crate) fn request(&self, request: Request) -> ReplyFuture {
+        self.reply_to(self.inner.take_id(), request, None)
     }
 
     /// Opens a session file.
     pub(crate) fn open_file(&self, file: &Blob, boots: Option<Booted>) -> ReplyFuture {
-        let id = self.inner.take_id();
-        self.reply_to(id, Command::Open { id, source: Source::File(boots) }, Some(file))
+        self.reply_to(self.inner.take_id(), Request::Open(Source::File(boots)), Some(file))
     }
 
     /// Sends a request for a session file, and returns that file as a future.
-    pub(crate) fn request_file(&self, command: impl FnOnce(RequestId) -> Command) -> FileFuture {
+    pub(crate) fn request_file(&self, request: Request) -> FileFuture {
         let id = self.inner.take_id();
-        let reply = self.reply_to(id, command(id), None);
+        let reply = self.reply_to(id, request, None);
         let inner = Rc::clone(&self.inner);
         Box::pin(async move {
             reply.await?;
@@ -243,13 +241,13 @@ impl Bridge {
         })
     }
 
-    fn reply_to(&self, id: RequestId, command: Command, file: Option<&Blob>) -> ReplyFuture {
+    fn reply_to(&self, id: RequestId, request: Request, file: Option<&Blob>) -> ReplyFuture {
         let (tell, reply) = oneshot::channel();
         if self.inner.stopped.get() {
             drop(tell);
         } else {
             self.inner.replies.borrow_mut().insert(id, tell);
-            self.send_with(command, file);
+            self.send_with(Command::Ask(id, request), file);
         }
         let Bridge { inner, target } = self.clone();
         Box::pin(async move {
@@ -350,7 +348,7 @@ impl Inner {
             | Event::Notice(_)
             | Event::Copied(_)
             | Event::Opened(_)
-            | Event::Timeline { .. }
+            | Event::Timeline(_)
             | Event::Console(_)
             | Event::Storage(_) => self.tell(event),
         }

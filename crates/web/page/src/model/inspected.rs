@@ -1,9 +1,7 @@
 //! The state of the server panel: the selected tab, the list window and the selected row.
 
 use ordered::Set;
-use sim_view::{Opened, PagePick, Stage, StateView, Window};
-
-use web_protocol::Selection;
+use sim_view::{Opened, PagePick, Query, Stage, StateView, Window};
 
 use super::engine::Engine;
 use super::engine::files::segment;
@@ -317,7 +315,7 @@ impl Inspected {
     }
 
     /// Returns the data to request from the worker, which is only the visible list.
-    pub(crate) fn selection(&self, node: Option<sim_view::Node>, engine: &Engine) -> Selection {
+    pub(crate) fn query(&self, node: Option<sim_view::Node>, engine: &Engine) -> Query {
         let hidden = Window { first: 0, rows: 0 };
         let window = |panel| if self.tab == panel { self.window } else { hidden };
         let opened = [
@@ -327,15 +325,12 @@ impl Inspected {
             (engine.snapshots(), Opened::Snapshot(self.snapshot, self.snapshot.and(self.byte))),
             (Panel::Database, Opened::Database(self.page)),
         ];
-        Selection {
+        Query {
             node,
             has_logs: matches!(self.tab, Panel::Logs | Panel::Ensemble | Panel::Leader),
             has_extents: false,
-            over_time: None,
             has_diagram: self.tab == Panel::Messages,
             message: None,
-            has_stages: false,
-            is_by_hand: false,
             has_loop: self.tab == Panel::Loop,
             has_storage: self.tab.is_storage(),
             opened: opened

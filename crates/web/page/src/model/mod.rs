@@ -35,6 +35,5 @@ pub(crate) mod sources;
 pub(crate) mod storage;
 pub(crate) mod story;
 pub(crate) mod strip;
-pub(crate) mod timeline;
 pub(crate) mod unsaved;
 pub(crate) mod view_model;

@@ -13,7 +13,9 @@ use std::rc::Rc;
 use ordered::Set;
 use phrase::Phrase;
 use sim_view::{MessageCard, MessageView, Node, NodeView};
-use web_protocol::{MemoryReason, Opening, RunKind, Selection, StorageStatus, Unsaved, Usage};
+use web_protocol::{
+    MemoryReason, Opening, RunKind, Selection, StorageStatus, Timeline, Unsaved, Usage,
+};
 
 pub(crate) use self::event::PageEvent;
 pub(crate) use self::theme::Theme;
@@ -33,7 +35,6 @@ use super::search::RunSearch;
 use super::sessions::Sessions;
 use super::sources::Source;
 use super::story::Story;
-use super::timeline::Timeline;
 use super::unsaved::{Copies, Reminder};
 use super::view_model::{Depth, ViewModel};
 
@@ -400,25 +401,20 @@ impl Page {
     /// Returns the data that the worker should include in its frames.
     pub(crate) fn selection(&self) -> Selection {
         let node = self.looked_at().map(|view| view.node);
-        match self.navigation.layout {
-            Layout::Welcome => Selection {
-                has_stages: true,
-                is_by_hand: true,
-                ..Inspected::new(Panel::Storage).selection(node, self.engine)
-            },
-            Layout::Workbench | Layout::Gallery { .. } | Layout::Course | Layout::Story => {
-                let has_stages = self.navigation.layout == Layout::Workbench;
-                let selection = self.inspected.selection(node, self.engine);
-                Selection {
-                    message: self.shown_message(),
-                    has_extents: self.view() == Some(View::Servers),
-                    over_time: self.shows_over_time().then_some(self.over_time.dashed),
-                    has_storage: selection.has_storage && self.view() != Some(View::OverTime),
-                    has_stages,
-                    is_by_hand: has_stages && !self.navigation.is_scripted,
-                    ..selection
-                }
-            }
+        if self.navigation.layout == Layout::Welcome {
+            let query = Inspected::new(Panel::Storage).query(node, self.engine);
+            return Selection { query, over_time: None, has_stages: true, is_by_hand: true };
+        }
+        let has_stages = self.navigation.layout == Layout::Workbench;
+        let mut query = self.inspected.query(node, self.engine);
+        query.message = self.shown_message();
+        query.has_extents = self.view() == Some(View::Servers);
+        query.has_storage &= self.view() != Some(View::OverTime);
+        Selection {
+            query,
+            over_time: self.shows_over_time().then_some(self.over_time.dashed),
+            has_stages,
+            is_by_hand: has_stages && !self.navigation.is_scripted,
         }
     }
 

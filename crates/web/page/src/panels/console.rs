@@ -19,7 +19,7 @@ use crate::model::layout::{Drawer, Layout};
 use crate::model::page::PageEvent;
 use crate::words;
 use web_protocol::quantity::count;
-use web_protocol::{Command, ExerciseAct, Source, Usage};
+use web_protocol::{ExerciseAct, Request, Source, Usage};
 
 use super::text::{ToHtml as _, option, with_code};
 use super::watches::watches;
@@ -308,15 +308,15 @@ fn run(actions: &Actions, at: Option<Node>, text: &str) -> bool {
         story::practice(actions, ExerciseAct::Enter(text));
         actions.dispatch(asked);
     } else if is_in_terminal(actions) {
-        actions.paste(|id| Command::Exercise { id, act: ExerciseAct::Enter(text) });
+        actions.paste(Request::Exercise(ExerciseAct::Enter(text)));
     } else if first.split_whitespace().next() == Some("cluster") {
-        actions.ask(|id| Command::Open { id, source: Source::Text(text) });
+        actions.ask(Request::Open(Source::Text(text)));
         actions.dispatch(asked);
     } else if is_one_line {
         actions.console(at, first);
     } else {
         actions.dispatch(PageEvent::Drawer(Some(Drawer::Console)));
-        actions.paste(|id| Command::Paste { id, at, text });
+        actions.paste(Request::Paste { at, text });
     }
     true
 }

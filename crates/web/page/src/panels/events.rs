@@ -11,11 +11,10 @@ use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 use crate::actions::{self, Actions, use_actions};
-use crate::model::timeline::Timeline;
 use crate::panels::text::ToHtml as _;
 use crate::words;
-use web_protocol::BranchView;
 use web_protocol::quantity::time;
+use web_protocol::{BranchView, Timeline};
 
 use super::position::linked;
 use super::requests::Requests;

@@ -9,7 +9,7 @@ use crate::model::layout::{Layout, Recovery};
 use crate::model::page::{Page, PageEvent};
 use crate::panels::text::{ToHtml as _, with_code};
 use crate::words;
-use web_protocol::{Caption, Command, MemoryReason, Opening, StorageStatus};
+use web_protocol::{Caption, Command, MemoryReason, Opening, Request, StorageStatus};
 
 use super::cards::invariants::first_violation;
 use super::focus::use_kept_focus;
@@ -180,7 +180,7 @@ fn storage(actions: &Actions, status: &StorageStatus) -> Html {
     let Some(said) = words::storage_notice(status) else { return html! {} };
     let in_memory = actions.sending(Command::ContinueInMemory);
     let take_over = actions.sending(Command::TakeOver);
-    let begin = |actions: &Actions| actions.try_to(|id| Command::Begin { id, cluster: None });
+    let begin = |actions: &Actions| actions.try_to(Request::Begin(None));
     let (word, onclick, is_strong) = match status {
         StorageStatus::HeldByOtherTab => (words::TAKE_OVER, take_over, true),
         StorageStatus::Missing { .. }
@@ -226,7 +226,7 @@ fn storage(actions: &Actions, status: &StorageStatus) -> Html {
 
 /// Stores the current run as a session.
 pub(super) fn keep(actions: &Actions) {
-    actions.try_to(|id| Command::Keep { id });
+    actions.try_to(Request::Keep);
 }
 
 /// Restarts n1 with `force-new-cluster`, as an operator would after losing the other members.

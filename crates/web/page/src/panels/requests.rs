@@ -5,7 +5,7 @@
 use sim_view::timeline::{RequestRow, SLOW_NS};
 use sim_view::{LogLine, Tone};
 use web_protocol::quantity::time;
-use web_protocol::{Answer, BranchView, Command};
+use web_protocol::{Answer, BranchView, Request};
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
@@ -33,11 +33,8 @@ pub(crate) fn Requests(props: &Props) -> Html {
     use_effect_with(query, {
         let (actions, found) = (actions.clone(), found.setter());
         move |(text, only_hit, ..)| {
-            let reply = actions.request(|id| Command::Requests {
-                id,
-                text: text.clone(),
-                only_hit: *only_hit,
-            });
+            let reply =
+                actions.request(Request::Requests { text: text.clone(), only_hit: *only_hit });
             // The worker refuses only while no run is open.
             wasm_bindgen_futures::spawn_local(async move {
                 found.set(reply.await.unwrap_or(Answer::Done));
@@ -51,7 +48,7 @@ pub(crate) fn Requests(props: &Props) -> Html {
     let toggle = Callback::from(move |_| only_hit.set(!is_filtered));
     let run = props.branch.last_request_ns.map(|at_ns| {
         let (actions, text) = (actions.clone(), format!("{}ns", at_ns + RESPONSE_NS));
-        Callback::from(move |_| actions.try_to(|id| Command::Find { id, text: text.clone() }))
+        Callback::from(move |_| actions.try_to(Request::Find(text.clone())))
     });
     let (rows, count) = if let Answer::Requests(rows, count) = &*found {
         (&rows[..], *count)

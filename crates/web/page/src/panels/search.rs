@@ -10,7 +10,7 @@ use crate::model::page::PageEvent;
 use crate::model::search::RunSearch;
 use crate::words;
 use web_protocol::search::Question;
-use web_protocol::{Command, Source};
+use web_protocol::{Request, Source};
 
 use super::notice::{Button, Notice};
 use super::text::ToHtml as _;
@@ -90,9 +90,7 @@ fn opens(actions: &Actions, search: &RunSearch) -> Html {
         let (actions, search) = (actions.clone(), search.clone());
         let text = search.found.scenario.clone().unwrap_or_default();
         actions.clone().spawn(async move {
-            if let Err(refusal) =
-                actions.request(|id| Command::Open { id, source: Source::Text(text) }).await
-            {
+            if let Err(refusal) = actions.request(Request::Open(Source::Text(text))).await {
                 return actions.dispatch(PageEvent::Refused(refusal.say()));
             }
             search.found.fails_at.into_iter().for_each(|event| actions.go_to(event));

@@ -7,9 +7,8 @@ use web_sys::Element;
 use yew::prelude::*;
 
 use crate::actions::Actions;
-use crate::model::timeline::Timeline;
 use crate::words::{self, quantity};
-use web_protocol::{Command, Span};
+use web_protocol::{Command, Span, Timeline};
 
 use super::time_scale::Scale;
 

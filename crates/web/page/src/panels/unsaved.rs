@@ -1,6 +1,6 @@
 //! Tells the user which work is not saved or has left the screen, and offers the way to it.
 
-use web_protocol::{BranchAct, Command, UnsavedRun};
+use web_protocol::{BranchAct, Command, Request, UnsavedRun};
 use yew::prelude::*;
 
 use super::menu::{heading, item};
@@ -94,7 +94,7 @@ fn left_branch(actions: &Actions, page: &Page) -> Option<Html> {
     let branch = page.timeline.left?;
     let name = &page.timeline.branches.iter().find(|one| one.id == branch)?.name;
     let onclick = actions.clicking(move |actions| {
-        actions.try_to(|id| Command::Branch { id, branch, act: BranchAct::Open });
+        actions.try_to(Request::Branch(branch, BranchAct::Open));
     });
     let back = html! { <button {onclick}>{ unsaved::back_to(name) }</button> };
     reminder(actions, page, Reminder::Branch(page.timeline.on), unsaved::branched(name), back)

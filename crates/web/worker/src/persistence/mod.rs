@@ -28,6 +28,7 @@ pub use self::keeper::Keeper;
 pub(crate) use self::keeper::{Released, file_slice};
 pub use self::revive::{ReviveError, Revived, revive};
 use self::unsaved::AtRisk;
+pub use self::unsaved::Changes;
 use crate::reply::Reply;
 use crate::run::Run;
 

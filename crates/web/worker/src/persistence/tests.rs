@@ -59,7 +59,7 @@ fn a_run_that_loses_its_store_gets_its_replies_back_and_a_flush_is_refused() {
     let replies = persistence.move_to(MemoryReason::Deleted.into());
     assert!(matches!(replies[..], [(1, Ok(_)), (2, Err(Refusal::Storage { .. }))]), "{replies:?}");
     assert_eq!(persistence.hold(vec![REPLY]), [REPLY]);
-    assert!(persistence.needs_warning(&run));
+    assert_eq!(persistence.changes(&run), Changes::NeedWarning);
 }
 
 #[test]

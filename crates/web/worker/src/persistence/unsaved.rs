@@ -3,7 +3,7 @@
 //! Reads and seeks are not work. Neither are the actions of a script: it can repeat them, and the browser's question
 //! about unsaved work would stop it from closing the page.
 
-use web_protocol::{Command, MemoryReason, Saved};
+use web_protocol::{Command, MemoryReason, Request, Saved};
 
 use super::{Keeper, Persistence};
 use crate::run::Run;
@@ -19,10 +19,25 @@ pub(super) enum AtRisk {
     Everything,
 }
 
+/// The user's changes that no store has.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Changes {
+    /// There are none.
+    None,
+    /// They are now to be saved as a copy.
+    NeedCopy,
+    /// That copy is being written.
+    BeingSaved,
+    /// Only the user can save them.
+    NeedWarning,
+}
+
 impl Persistence {
     /// Notes a command that comes from the user.
     pub(crate) fn note_user_command(&mut self, command: &Command) {
-        if command.acts() || matches!(command, Command::Branch { .. } | Command::EditSteps { .. }) {
+        if command.acts()
+            || matches!(command, Command::Ask(_, Request::Branch(..) | Request::EditSteps(..)))
+        {
             self.at_risk = self.at_risk.max(AtRisk::Changes);
         }
     }
@@ -42,35 +57,28 @@ impl Persistence {
         }
     }
 
-    /// Whether the user has changed the run, and no store has it.
-    pub(crate) fn has_unsaved_changes(&self, run: &Run) -> bool {
-        run.kind().rules().saved != Saved::Never
-            && self.keeper().is_none_or(Keeper::is_copying)
-            && match self.at_risk {
-                AtRisk::Nothing => false,
-                AtRisk::Changes => run.has_changes(),
-                AtRisk::Everything => true,
-            }
-    }
-
-    /// Whether those changes are now to be saved as a copy.
-    pub(crate) fn needs_copy(&self, run: &Run) -> bool {
+    /// Returns what becomes of the user's changes that no store has.
+    pub(crate) fn changes(&self, run: &Run) -> Changes {
         let rules = run.kind().rules();
-        rules.saved == Saved::AsCopy
-            && !rules.may_hold_secrets
-            && !self.has_tried_store
-            && self.has_unsaved_changes(run)
-    }
-
-    /// Whether they are not on their way to a store.
-    pub(crate) fn needs_warning(&self, run: &Run) -> bool {
-        self.has_unsaved_changes(run) && !self.needs_copy(run) && !self.is_stored()
+        let may_be_unsaved =
+            rules.saved != Saved::Never && self.keeper().is_none_or(Keeper::is_copying);
+        let is_unsaved = match self.at_risk {
+            AtRisk::Nothing => false,
+            AtRisk::Changes => may_be_unsaved && run.has_changes(),
+            AtRisk::Everything => may_be_unsaved,
+        };
+        match rules.saved {
+            _ if !is_unsaved => Changes::None,
+            _ if self.is_stored() => Changes::BeingSaved,
+            Saved::AsCopy if !rules.may_hold_secrets && !self.has_tried_store => Changes::NeedCopy,
+            Saved::AsCopy | Saved::Always | Saved::Never => Changes::NeedWarning,
+        }
     }
 
     /// Whether a reload would end such changes, a branch, the edit that is being replayed, or a note that waits for it.
     pub(crate) fn has_unsaved_work(&self, run: &Run, has_waiting_edit: bool) -> bool {
         let lacks_edit = self.keeper().is_none_or(Keeper::is_storing_edit) || has_waiting_edit;
-        self.has_unsaved_changes(run)
+        self.changes(run) != Changes::None
             || !self.omitted_branches().is_empty()
             || self.at_risk != AtRisk::Nothing && run.is_rerunning() && lacks_edit
     }

@@ -34,7 +34,7 @@ pub(super) struct Screen {
 
 impl Screen {
     /// Takes over from the screen of a run that this one replaces.
-    pub(super) fn follow(&mut self, old: Screen) {
+    pub(super) fn follow(&mut self, old: &Screen) {
         self.selection = old.selection;
         self.frames = old.frames;
     }
@@ -47,34 +47,18 @@ impl Screen {
 impl Run {
     /// Sets the data that frames contain.
     pub fn select(&mut self, selection: &Selection) {
-        let is_in_database = matches!(selection.opened, Some(Opened::Database(_)));
+        let is_in_database = matches!(selection.query.opened, Some(Opened::Database(_)));
         let scope = if is_in_database { Scope::Database } else { Scope::Overview };
         self.list.set_scope(&self.player, scope);
-        self.screen.selection.clone_from(selection);
+        self.screen.selection = *selection;
     }
 
     pub(super) fn query(&self) -> Query {
-        let selection = &self.screen.selection;
+        let query = self.screen.selection.query;
         let window = |window: Window| Window { rows: window.rows.min(ROWS_MAX), ..window };
         let servers = 1..=self.crashed().unwrap_or(self.world()).spec().nodes;
-        Query {
-            node: selection.node.filter(|node| servers.contains(&node.0)),
-            has_logs: selection.has_logs,
-            has_extents: selection.has_extents,
-            has_diagram: selection.has_diagram,
-            message: selection.message,
-            has_loop: selection.has_loop,
-            has_storage: selection.has_storage,
-            opened: selection.opened,
-            stage: selection.stage,
-            entry: selection.entry,
-            record: selection.record,
-            keys: window(selection.keys),
-            steps: window(selection.steps),
-            step: selection.step,
-            cut: selection.cut,
-            until: selection.until,
-        }
+        let node = query.node.filter(|node| servers.contains(&node.0));
+        Query { node, keys: window(query.keys), steps: window(query.steps), ..query }
     }
 
     /// Shows a story's run without its injected bugs beside it, or hides that run.
@@ -108,7 +92,7 @@ impl Run {
             if whole.since_ns <= view.cluster.now_ns {
                 view.diagram = Some(whole);
                 view.card =
-                    view.card.or_else(|| card(self.world(), self.screen.selection.message?));
+                    view.card.or_else(|| card(self.world(), self.screen.selection.query.message?));
             }
         }
         if let Some(beside) = &mut self.screen.beside {
@@ -263,9 +247,9 @@ impl Run {
     }
 
     /// Finds the stop that a line of the scenario belongs to. There is none if the run opens in the workbench.
-    pub(crate) fn stop_at_line(&self, line: u32) -> Option<u32> {
+    pub(crate) fn stop_at_line(&self, line: u32) -> Answer {
         let stop = u32::try_from(self.world().step_at_line(line)).ok();
-        if self.is_narrated() || self.is_attempt() { stop } else { None }
+        Answer::Stop(if self.is_narrated() || self.is_attempt() { stop } else { None })
     }
 
     /// Makes the next frame and the next transcript complete, for a page that has shown another run.

@@ -182,7 +182,7 @@ impl Run {
     /// Goes on with another run on the same screen.
     fn replace(&mut self, run: Run) {
         let old = std::mem::replace(self, run);
-        self.screen.follow(old.screen);
+        self.screen.follow(&old.screen);
         self.growth = old.growth;
     }
 

@@ -6,7 +6,7 @@ use sim::view::{Task, TaskOptions};
 use sim_tools::timeline::{BranchId, Wanted};
 use web_protocol::{
     Answer, BranchAct, Command, ConsoleAnswer, ConsoleLine, Event, MemoryReason, Opening, Refusal,
-    RequestId, StepsAct,
+    Request, RequestId, StepsAct,
 };
 
 use super::{Output, Session};
@@ -27,7 +27,6 @@ impl Session {
         self.execute(command)
     }
 
-    #[expect(clippy::wildcard_enum_match_arm, reason = "the others change nothing here")]
     pub(super) fn execute(&mut self, command: Command) -> Option<Command> {
         self.is_stale = true;
         self.cadence.commanded(self.real_ns);
@@ -36,31 +35,16 @@ impl Session {
         }
         let run = &mut *self.run;
         match command {
-            Command::Console { id, at, line, drive } => {
-                let interrupts = !drive && run.line_interrupts(&line, at);
-                let typed = ConsoleLine { id, at, line, at_ns: 0, answer: None };
-                self.console(typed, drive, interrupts);
-            }
-            Command::Paste { id, at, text } => self.paste(id, at, &text),
-            Command::Follow { id, piece, begins } => self.follow(id, &piece, begins),
+            Command::Ask(id, request) => return Some(Command::Ask(id, self.request(id, request)?)),
             Command::Unfollow => self.unfollow(),
             Command::Forwarded(id, answer) => self.answer(vec![(id, forwarded(answer))]),
-            Command::Perform { id, line, seen } => self.perform(id, &line, seen),
-            Command::Task { id, task, options } => self.start(id, &task, &options),
             Command::DeclineOffer => run.decline_offer(),
             Command::Undo => run.undo(),
-            Command::Branch { id, branch, act } => self.branch(id, branch, act),
-            Command::EditSteps { id, branch, act } => self.edit_steps(id, branch, act),
-            Command::Moves { id, lines, is_fixed, is_animated } => {
-                self.attempt(id, &|run| run.play_moves(&lines, is_fixed, is_animated));
-            }
-            Command::Exercise { id, act } => self.attempt(id, &|run| run.practice(&act)),
             Command::CrashTest(act) => run.change_crash_test(act),
-
             Command::Play { speed } => self.play_with(&|run| run.play(speed)),
             Command::PlayToStop => self.play_with(&|run| run.steer(Player::play_to_stop)),
             Command::Predict { answer } => {
-                self.play_with(&|run| run.steer(|it| it.predict(answer)));
+                self.play_with(&|run| run.steer(|player| player.predict(answer)));
             }
             Command::Pause => run.pause_after_action(),
             Command::AutoSpeed => run.choose_auto(),
@@ -70,61 +54,88 @@ impl Session {
             Command::GoToStop { number, is_animated } => {
                 run.steer(|player| player.go_to_stop(number as usize, is_animated));
             }
-            Command::RunEvents { id, count } => run.steer(|player| player.run_events(id, count)),
-            Command::Seek { id, event } => {
-                run.steer(|player| player.look_for(Some(id), EventId(event)));
-            }
             Command::SeekTime { at_ns } => run.steer(|player| player.seek_time(Time(at_ns))),
-            Command::Find { id, text } => self.find(id, &text),
             Command::NextMark => run.steer(Player::seek_next_mark),
             Command::NextTurn(node) => run.steer(|player| player.seek_next_turn(node)),
             Command::RunToEnd => run.run_to_end(),
             Command::Newest => run.return_to_newest(),
             Command::CancelReplay => self.cancel(),
-
             Command::Select(selection) => run.select(&selection),
             Command::Beside(is_shown) => run.show_beside(is_shown),
             Command::ListSteps(first) => run.list_steps(first),
-            Command::Steps { id } => run.ask_for_steps(id),
             Command::Relink(link) => self.link = Some(link),
-            Command::Flushed { id } => self.flush(id),
-            Command::Save { id } => self.save(id),
             Command::ContinueInMemory => self.go_on_in_memory(MemoryReason::Chosen),
-            Command::Disk { id, node } => self.answer(vec![(id, self.run.disk(node))]),
-            Command::Archive { id, node, modified } => {
-                self.answer(vec![(id, self.run.archive(node, modified))]);
-            }
-            Command::Trail { id } => self.answer(vec![(id, Ok(Answer::Trail(self.run.trail())))]),
-            other => return self.query(other),
+            Command::Tab { .. }
+            | Command::Hello
+            | Command::Welcome
+            | Command::Visit { .. }
+            | Command::Enter
+            | Command::Leave
+            | Command::Reopen(_)
+            | Command::Discard(_)
+            | Command::TakeOver => return Some(command),
         }
         None
     }
 
-    /// Answers a command that changes nothing, and shows no write that the store may lack.
-    #[expect(clippy::wildcard_enum_match_arm, reason = "the shell handles or refuses the others")]
-    fn query(&mut self, command: Command) -> Option<Command> {
-        let run = &*self.run;
-        let reply = match command {
-            Command::Recovery { id, screen } => {
-                (id, run.link_to_recovery(screen).map(Answer::Link))
+    /// Carries out a request, or returns it if it concerns another session.
+    fn request(&mut self, id: RequestId, request: Request) -> Option<Request> {
+        let run = &mut *self.run;
+        match request {
+            Request::Console { at, line, drive } => {
+                let interrupts = !drive && run.line_interrupts(&line, at);
+                let typed = ConsoleLine { id, at, line, at_ns: 0, answer: None };
+                self.console(typed, drive, interrupts);
             }
-            Command::StopAtLine { id, line } => (id, Ok(Answer::Stop(run.stop_at_line(line)))),
-            Command::StoryStop { id, text, number } => (id, story_stop(&text, number)),
-            Command::Text { id } => (id, Ok(Answer::Text(run.text()))),
-            Command::Marks { id } => (id, Ok(Answer::Marks(self.marks()))),
-            Command::Requests { id, text, only_hit } => (id, Ok(self.requests(&text, only_hit))),
-            Command::Metrics { id } => (id, Ok(Answer::Text(run.metrics()))),
-            Command::Caption { id, link, caption } => (id, captioned(&link, caption)),
-            Command::Link { id } => (id, run.link().map(Answer::Link)),
-            Command::Share { id, screen } => (id, run.share(&screen)),
-            Command::LinkText { id, link } => (id, link_text(&link)),
-            Command::State { id } => (id, Ok(Answer::State(run.state().into()))),
-            Command::Fingerprint { id } => (id, Ok(Answer::Fingerprint(run.fingerprint()))),
-            Command::Keep { id } if self.memory_reason().is_none() => (id, Ok(Answer::Done)),
-            other => return Some(other),
-        };
-        self.reply(Some(reply));
+            Request::Paste { at, text } => self.paste(id, at, &text),
+            Request::Perform { line, seen } => self.perform(id, &line, seen),
+            Request::Task(task, options) => self.start(id, &task, &options),
+            Request::EditSteps(branch, act) => self.edit_steps(id, branch, act),
+            Request::Branch(branch, act) => self.branch(id, branch, act),
+            Request::Moves { lines, is_fixed, is_animated } => {
+                self.attempt(id, &|run| run.play_moves(&lines, is_fixed, is_animated));
+            }
+            Request::Exercise(act) => self.attempt(id, &|run| run.practice(&act)),
+            Request::Follow { piece, begins } => self.follow(id, &piece, begins),
+            Request::RunEvents(count) => run.steer(|player| player.run_events(id, count)),
+            Request::Seek(event) => _ = run.steer(|it| it.look_for(Some(id), EventId(event))),
+            Request::Find(text) => self.find(id, &text),
+            Request::Steps => run.ask_for_steps(id),
+            Request::Flushed => self.flush(id),
+            Request::Save => self.save(id),
+            // These can show a write, so they wait for the store.
+            Request::Disk(node) => self.answer(vec![(id, self.run.disk(node))]),
+            Request::Archive(node, time) => self.answer(vec![(id, self.run.archive(node, time))]),
+            Request::Trail => self.answer(vec![(id, Ok(Answer::Trail(self.run.trail())))]),
+            Request::Marks => self.tell(id, Ok(Answer::Marks(self.marks()))),
+            Request::Requests { text, only_hit } => {
+                self.tell(id, Ok(self.requests(&text, only_hit)));
+            }
+            Request::Text => self.tell(id, Ok(Answer::Text(self.run.text()))),
+            Request::Metrics => self.tell(id, Ok(Answer::Text(self.run.metrics()))),
+            Request::State => self.tell(id, Ok(Answer::State(self.run.state().into()))),
+            Request::Fingerprint => self.tell(id, Ok(Answer::Fingerprint(self.run.fingerprint()))),
+            Request::StopAtLine(line) => self.tell(id, Ok(self.run.stop_at_line(line))),
+            Request::StoryStop(text, number) => self.tell(id, story_stop(&text, number)),
+            Request::Link => self.tell(id, self.run.link().map(Answer::Link)),
+            Request::Share(screen) => self.tell(id, self.run.share(&screen)),
+            Request::Recovery(at) => self.tell(id, self.run.link_to_recovery(at).map(Answer::Link)),
+            Request::Caption(link, caption) => self.tell(id, captioned(&link, caption)),
+            Request::LinkText(link) => self.tell(id, link_text(&link)),
+            Request::Keep if self.memory_reason().is_none() => self.tell(id, Ok(Answer::Done)),
+            Request::Open(_)
+            | Request::Return
+            | Request::Begin(_)
+            | Request::Reset
+            | Request::Keep
+            | Request::Sessions
+            | Request::Stored(..) => return Some(request),
+        }
         None
+    }
+
+    fn tell(&mut self, id: RequestId, result: Result<Answer, Refusal>) {
+        self.reply(Some((id, result)));
     }
 
     // ---- actions ----
@@ -148,7 +159,7 @@ impl Session {
     fn start(&mut self, id: RequestId, task: &Task, options: &TaskOptions) {
         let interrupts = self.run.task_interrupts(task, options.server);
         let (result, _) = self.act(interrupts, |run| run.start(task, options));
-        self.reply(Some((id, result)));
+        self.tell(id, result);
     }
 
     fn perform(&mut self, id: RequestId, line: &str, seen: Option<(u32, usize)>) {
@@ -204,7 +215,7 @@ impl Session {
     fn attempt(&mut self, id: RequestId, change: &dyn Fn(&mut Run) -> Result<Answer, Refusal>) {
         let result = change(&mut self.run);
         self.sent.timeline = None;
-        self.reply(Some((id, result)));
+        self.tell(id, result);
     }
 
     fn edit_steps(&mut self, id: RequestId, branch: BranchId, act: StepsAct) {
@@ -221,7 +232,7 @@ impl Session {
         if !self.follow_branch() {
             self.keep_branches();
         }
-        self.reply(Some((id, result)));
+        self.tell(id, result);
     }
 
     fn follow(&mut self, id: RequestId, piece: &str, begins: bool) {
@@ -230,7 +241,7 @@ impl Session {
             self.say(Event::Opened(Opening::New));
         }
         let followed = self.run.follow(piece);
-        self.reply(Some((id, followed)));
+        self.tell(id, followed);
     }
 
     pub(super) fn unfollow(&mut self) {

@@ -6,7 +6,7 @@
 use std::collections::VecDeque;
 
 use phrase::Text;
-use web_protocol::{Command, Refusal, StepsAct};
+use web_protocol::{Command, Refusal, Request, StepsAct};
 
 use super::Session;
 use crate::reply::refusal;
@@ -17,24 +17,27 @@ impl Session {
             // A move starts from the stage that the move before it reaches.
             let is_early = matches!(command, Command::Go(_)) && self.run.is_entering_step();
             // A note must reach the branch that a change is about to open.
-            let follows_change =
-                matches!(command, Command::EditSteps { .. }) && self.run.is_rerunning();
+            let follows_change = matches!(command, Command::Ask(_, Request::EditSteps(..)))
+                && self.run.is_rerunning();
             return is_early || follows_change || command.acts() && self.run.player().is_seeking();
         }
         // Commands keep their order, except those that end the wait. *Play* makes a failed store try again.
         let overtakes = matches!(
             command,
-            Command::CancelReplay | Command::ContinueInMemory | Command::Keep { .. }
+            Command::CancelReplay | Command::ContinueInMemory | Command::Ask(_, Request::Keep)
         ) || self.persistence.is_halted()
             && matches!(command, Command::Play { .. });
         !overtakes && !command.is_for_tab()
     }
 
     pub(super) fn defer(&mut self, command: Command) {
-        let is_by_user = command.acts() && !matches!(command, Command::Console { drive: true, .. });
+        let is_by_user = command.acts()
+            && !matches!(command, Command::Ask(_, Request::Console { drive: true, .. }));
         // These name an action of the branch on the screen.
-        let is_stale = matches!(command, Command::Undo | Command::Perform { seen: Some(_), .. })
-            && self.run.opening_branch().is_some();
+        let is_stale = matches!(
+            command,
+            Command::Undo | Command::Ask(_, Request::Perform { seen: Some(_), .. })
+        ) && self.run.opening_branch().is_some();
         if is_stale || is_by_user && self.run.player().replay_percent().is_some() {
             self.reply(command.id().map(|id| (id, Err(Refusal::Replaying))));
         } else {
@@ -55,7 +58,7 @@ impl Session {
     pub(super) fn cancel_seek(&mut self, why: Text) {
         let mut replies = Vec::from_iter(self.run.cancel_seek(why));
         let is_note = |command: &Command| {
-            matches!(command, Command::EditSteps { act: StepsAct::Note(..), .. })
+            matches!(command, Command::Ask(_, Request::EditSteps(_, StepsAct::Note(..))))
         };
         let (notes, others): (_, VecDeque<_>) = self.deferred.drain(..).partition(is_note);
         self.deferred = notes;

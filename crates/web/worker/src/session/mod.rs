@@ -12,7 +12,9 @@ use std::collections::VecDeque;
 
 use phrase::text;
 use sim_tools::timeline::{BranchId, Past};
-use web_protocol::{Command, Event, MemoryReason, RequestId, RunId, RunKind, StorageStatus};
+use web_protocol::{
+    Command, Event, MemoryReason, Request, RequestId, RunId, RunKind, StorageStatus,
+};
 use web_store::{Slice, StoreError};
 
 use self::cadence::Cadence;
@@ -20,7 +22,7 @@ pub use self::cadence::TURN_MS;
 use self::timeline::TimelineVersion;
 use crate::console::{programs, usages};
 use crate::journal::OWN_LINES;
-use crate::persistence::{Keeper, Persistence, Place, Written};
+use crate::persistence::{Changes, Keeper, Persistence, Place, Written};
 use crate::playback::Goal;
 use crate::position::Position as _;
 use crate::reply::Reply;
@@ -301,29 +303,20 @@ impl Session {
         self.persistence.note_user_command(command);
     }
 
-    /// Whether the user has changed the run, and no store has it.
-    pub fn has_unsaved_changes(&self) -> bool {
-        self.persistence.has_unsaved_changes(&self.run)
+    /// Returns what becomes of the user's changes that no store has.
+    pub fn changes(&self) -> Changes {
+        self.persistence.changes(&self.run)
     }
 
-    /// Whether those changes are now to be saved as a copy.
-    pub fn needs_copy(&self) -> bool {
-        self.persistence.needs_copy(&self.run)
-    }
-
-    /// Notes that this has failed.
+    /// Notes that saving them as a copy has failed.
     pub fn give_up_copy(&mut self) {
         self.persistence.give_up_copy();
     }
 
-    /// Whether the run has unsaved changes that are not on their way to a store.
-    pub fn needs_warning(&self) -> bool {
-        self.persistence.needs_warning(&self.run)
-    }
-
     /// Whether a reload would end anything that the user has made.
     pub fn has_unsaved_work(&self) -> bool {
-        let has_edit = self.deferred.iter().any(|it| matches!(it, Command::EditSteps { .. }));
+        let has_edit =
+            self.deferred.iter().any(|it| matches!(it, Command::Ask(_, Request::EditSteps(..))));
         self.persistence.has_unsaved_work(&self.run, has_edit)
     }
 

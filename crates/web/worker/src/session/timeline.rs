@@ -1,7 +1,7 @@
 //! Sends the page the run's branches and marks when they change, and lists the requests of external clients.
 
 use sim_tools::timeline::{Branch, BranchId, Mark};
-use web_protocol::{Answer, BranchView, Event};
+use web_protocol::{Answer, BranchView, Event, Timeline};
 
 use super::Session;
 use crate::persistence::lacks_room_for_branch;
@@ -39,15 +39,15 @@ impl Session {
     pub(super) fn send_timeline(&mut self) {
         if self.has_timeline_news() {
             self.sent.timeline = Some(self.timeline_version());
-            self.say(self.timeline_event());
+            self.say(Event::Timeline(self.timeline()));
         }
     }
 
-    pub(crate) fn timeline_event(&self) -> Event {
+    pub(crate) fn timeline(&self) -> Timeline {
         let timeline = self.run.timeline();
         let planned = if self.run.is_narrated() { 0 } else { PLANNED_MAX };
         let planned = self.run.world().planned_actions().take(planned);
-        Event::Timeline {
+        Timeline {
             branches: timeline.branches().iter().map(|branch| self.describe(branch)).collect(),
             on: self.run.branch(),
             left: self.run.left_branch(),

@@ -353,7 +353,7 @@ impl Shell {
     fn staged(self: &Rc<Self>, opening: Opening) {
         self.say(&Event::Opened(opening));
         if let Some(session) = self.session.borrow_mut().as_mut() {
-            session.run_mut().select(&self.selection.borrow());
+            session.run_mut().select(&self.selection.get());
             session.introduce(nanoseconds(self.now_ms()), &mut self.turn_budget());
         }
         self.renew_at_ms.set(0.0);

@@ -9,6 +9,7 @@ use web_protocol::{Answer, Event, MemoryReason, Opening, Refusal, RunId, Unsaved
 
 use super::Shell;
 use super::home::Parked;
+use crate::persistence::Changes;
 use crate::session::Session;
 
 /// The runs with their descriptions, oldest first.
@@ -18,7 +19,9 @@ pub(super) struct ChangedRuns(Vec<(Parked, UnsavedRun)>);
 impl ChangedRuns {
     /// Takes a run that would otherwise end, and keeps it if it has unsaved changes.
     pub(super) fn keep(&mut self, parked: Option<Parked>) {
-        let Some(mut parked) = parked.filter(|it| it.session.has_unsaved_changes()) else { return };
+        let Some(mut parked) = parked.filter(|it| it.session.changes() != Changes::None) else {
+            return;
+        };
         // If this was the user's cluster, another one has taken its place.
         if parked.session.memory_reason() != Some(MemoryReason::Visiting) {
             parked.session.go_on_in_memory(MemoryReason::Visiting);
@@ -46,7 +49,7 @@ impl ChangedRuns {
 
 impl Shell {
     pub(super) fn needs_copy(&self) -> bool {
-        self.session.borrow().as_ref().is_some_and(Session::needs_copy)
+        self.session.borrow().as_ref().is_some_and(|it| it.changes() == Changes::NeedCopy)
     }
 
     /// If this fails, the page warns of unsaved changes, and *Save a copy* reports the reason.
@@ -77,7 +80,7 @@ impl Shell {
         let unsaved = Unsaved {
             exists: !left.is_empty()
                 || open.iter().chain(parking.sessions()).any(Session::has_unsaved_work),
-            is_open: open.as_ref().is_some_and(Session::needs_warning),
+            is_open: open.as_ref().is_some_and(|it| it.changes() == Changes::NeedWarning),
             left,
         };
         if *self.unsaved.borrow() != unsaved {

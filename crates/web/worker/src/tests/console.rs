@@ -6,7 +6,7 @@ impl Tab {
     /// Types a line, and waits for its answer.
     fn typed(&mut self, line: &str) {
         let line = line.to_owned();
-        let id = self.ask(|id| Command::Console { id, at: None, line, drive: false });
+        let id = self.ask(Request::Console { at: None, line, drive: false });
         assert!(self.answer(id).is_ok(), "it is answered");
         self.play(1);
     }
@@ -34,13 +34,13 @@ fn the_console_goes_back_with_the_run_and_has_its_branches() {
     let all = "put a 1: OK\ncrash n1: crash n1\nput a 2: OK\n";
     assert_eq!(tab.console_lines(), all);
 
-    tab.ask(|id| Command::Seek { id, event: fork });
+    tab.ask(Request::Seek(fork));
     tab.play(5);
     assert_eq!(tab.console_lines(), "put a 1: OK\n", "up to the moment");
     tab.command(Command::Newest);
     tab.play(5);
     assert_eq!(tab.console_lines(), all, "nothing is lost by looking back");
-    tab.ask(|id| Command::Seek { id, event: fork });
+    tab.ask(Request::Seek(fork));
     tab.play(5);
     tab.command(Command::Play { speed: None });
     tab.typed("put branch 1");
@@ -50,7 +50,7 @@ fn the_console_goes_back_with_the_run_and_has_its_branches() {
     let mut tab = Tab::reopened(tab.shelf);
     tab.play(5);
     assert_eq!(tab.console_lines(), branch, "after a reload");
-    tab.ask(|id| Command::Branch { id, branch: BranchId(1), act: BranchAct::Open });
+    tab.ask(Request::Branch(BranchId(1), BranchAct::Open));
     tab.play(60);
     assert_eq!(tab.console_lines(), all, "the other branch, from the store");
 }
@@ -60,7 +60,7 @@ fn the_console_shows_no_answer_before_its_slice_completed() {
     let mut tab = Tab::fresh(SCENARIO);
     tab.play(60);
     let line = "put a 1".to_owned();
-    tab.ask(|id| Command::Console { id, at: None, line, drive: false });
+    tab.ask(Request::Console { at: None, line, drive: false });
     assert_eq!(tab.console_lines(), "put a 1: …\n", "at once");
     (0..60).for_each(|_| tab.turn());
     assert_eq!(tab.console_lines(), "put a 1: …\n");
@@ -73,7 +73,7 @@ fn a_line_that_is_refused_stays_in_the_console() {
     let mut tab = Tab::fresh(SCENARIO);
     tab.play(60);
     let line = "put a 1 --frobnicate".to_owned();
-    let id = tab.ask(|id| Command::Console { id, at: None, line, drive: false });
+    let id = tab.ask(Request::Console { at: None, line, drive: false });
     assert!(tab.answer(id).is_err());
     assert!(tab.console_lines().contains("column 9"), "{}", tab.console_lines());
 }

@@ -15,14 +15,14 @@ use sim::view::{Condition, NarrationView, View};
 use sim::world::World;
 use sim_tools::timeline::BranchId;
 
-use super::persistence::{Keeper, revive};
+use super::persistence::{Changes, Keeper, revive};
 use super::playback::Player;
 use super::position::Time;
 use super::run::Run;
 use super::session::{Output, Session};
 use web_protocol::{
-    Answer, BranchAct, Command, ConsoleLine, Event, Frame, MemoryReason, Refusal, RequestId,
-    RunKind, Speed, StorageStatus,
+    Answer, BranchAct, Command, ConsoleLine, Event, Frame, MemoryReason, Refusal, Request,
+    RequestId, RunKind, Speed, StorageStatus,
 };
 use web_store::file::{self, FileError};
 use web_store::layout::Store;
@@ -92,15 +92,15 @@ impl Tab {
         self.hear();
     }
 
-    fn ask(&mut self, command: impl FnOnce(RequestId) -> Command) -> RequestId {
+    fn ask(&mut self, request: Request) -> RequestId {
         let id = self.next_id;
         self.next_id += 1;
-        self.command(command(id));
+        self.command(Command::Ask(id, request));
         id
     }
 
     fn console(&mut self, line: &str) -> RequestId {
-        self.ask(|id| Command::Console { id, at: None, line: line.to_string(), drive: true })
+        self.ask(Request::Console { at: None, line: line.to_string(), drive: true })
     }
 
     fn turn(&mut self) {
@@ -156,7 +156,7 @@ impl Tab {
                     assert_eq!(before, None, "one reply a command");
                 }
                 Output::Say(Event::Storage(status)) => self.statuses.push(status),
-                Output::Say(Event::Timeline { .. } | Event::Opened(_)) => {}
+                Output::Say(Event::Timeline(_) | Event::Opened(_)) => {}
                 Output::Say(Event::Kind(kind)) => self.kind = kind,
                 Output::Say(Event::Version(version)) => self.versions.push(version),
                 Output::Say(Event::Notice(notice)) => self.notices.push(notice),
@@ -177,7 +177,7 @@ impl Tab {
     }
 
     fn fingerprint_by_replay(&mut self) -> (String, String) {
-        let id = self.ask(|id| Command::Link { id });
+        let id = self.ask(Request::Link);
         let link = match self.answer(id) {
             Ok(Answer::Link(link)) => link,
             other => panic!("there should be a link: {other:?}"),
@@ -187,5 +187,19 @@ impl Tab {
         world.run_to_event(link.moment);
         let shared = format!("{:016x}", link.fingerprint.expect("a link carries one"));
         (shared, format!("{:016x}", world.fingerprint()))
+    }
+}
+
+impl Session {
+    fn has_unsaved_changes(&self) -> bool {
+        self.changes() != Changes::None
+    }
+
+    fn needs_copy(&self) -> bool {
+        self.changes() == Changes::NeedCopy
+    }
+
+    fn needs_warning(&self) -> bool {
+        self.changes() == Changes::NeedWarning
     }
 }

@@ -82,7 +82,7 @@ fn a_crash_while_time_stands_takes_place_at_once() {
     tab.command(Command::Pause);
     tab.turn();
     let now_ns = tab.shown_ns;
-    let id = tab.ask(|id| Command::Perform { id, line: "crash n1".to_string(), seen: None });
+    let id = tab.ask(Request::Perform { line: "crash n1".to_string(), seen: None });
     tab.turn();
     let cluster = sim_tools::viewer::Viewer::new()
         .view(tab.session.run().world(), &sim::view::Query::default())
@@ -100,7 +100,7 @@ fn what_is_done_takes_place_at_the_moment_on_the_clock() {
     tab.command(Command::Play { speed: Some(Speed { num: 1, den: 1000 }) });
     tab.play(100);
     let before_ns = tab.shown_ns;
-    tab.ask(|id| Command::Perform { id, line: "restart n1".to_string(), seen: None });
+    tab.ask(Request::Perform { line: "restart n1".to_string(), seen: None });
     tab.play(1);
     let restarted = tab.session.run().world().recorded_lines().last().expect("it is recorded");
     let Statement::At(at_ns, _) = &restarted.statement else { panic!("{restarted:?}") };
@@ -124,13 +124,13 @@ fn a_line_typed_while_time_stands_can_be_followed_event_by_event() {
     tab.play(60);
     tab.command(Command::Pause);
     let line = "put greeting hello".to_string();
-    let typed = tab.ask(|id| Command::Console { id, at: None, line, drive: false });
+    let typed = tab.ask(Request::Console { at: None, line, drive: false });
     let event = tab.session.run().world().event();
     tab.play(100);
     assert_eq!(tab.session.run().world().event(), event, "nothing happens by itself");
     let mut steps = 0;
     while !tab.replies.contains_key(&typed) {
-        let id = tab.ask(|id| Command::RunEvents { id, count: 1 });
+        let id = tab.ask(Request::RunEvents(1));
         assert_eq!(tab.answer(id), Ok(Answer::Done));
         steps += 1;
         assert!(steps < 1_000, "it is never answered");
@@ -144,12 +144,12 @@ fn steps_and_seeks_end_where_they_should() {
     tab.play(20);
     tab.command(Command::Pause);
     let event = tab.session.run().world().event();
-    let id = tab.ask(|id| Command::RunEvents { id, count: 3 });
+    let id = tab.ask(Request::RunEvents(3));
     assert_eq!(tab.answer(id), Ok(Answer::Done));
     assert!(tab.session.run().world().event() >= event + 3, "at least so far");
-    let id = tab.ask(|id| Command::Seek { id, event: event + 500 });
+    let id = tab.ask(Request::Seek(event + 500));
     assert_eq!(tab.answer(id), Ok(Answer::Done));
-    let id = tab.ask(|id| Command::Seek { id, event: 1 });
+    let id = tab.ask(Request::Seek(1));
     assert_eq!(tab.answer(id), Ok(Answer::Done));
     assert_eq!(tab.session.run().shown().event(), 1, "and back");
 }
@@ -227,7 +227,7 @@ fn who_steps_meets_the_question_too_and_learns_the_answer_with_the_next_comment(
     let mut tab = Tab::fresh(QUESTION);
     tab.play(5);
     tab.command(Command::Pause);
-    let id = tab.ask(|id| Command::RunEvents { id, count: 50_000 });
+    let id = tab.ask(Request::RunEvents(50_000));
     assert_eq!(tab.answer(id), Ok(Answer::Done));
     tab.play(1);
     assert_eq!(tab.shown_ns, 1_000_000_000, "the step ends there");
@@ -250,18 +250,14 @@ fn who_acts_in_the_past_keeps_both_runs_over_a_reload() {
     tab.play(20);
     let before = tab.session.run().world().fingerprint();
 
-    tab.ask(|id| Command::Seek { id, event: fork });
+    tab.ask(Request::Seek(fork));
     tab.play(5);
     assert!(tab.session.run().shown().event() == fork, "an earlier moment");
     assert_eq!(tab.session.run().world().fingerprint(), before, "the run is as it was");
     assert!(tab.output("get second").is_empty(), "it has not happened there");
     tab.output("put other 3");
     tab.play(20);
-    tab.ask(|id| Command::Branch {
-        id,
-        branch: BranchId(1),
-        act: BranchAct::Rename("other".into()),
-    });
+    tab.ask(Request::Branch(BranchId(1), BranchAct::Rename("other".into())));
     tab.play(5);
 
     // A visit that does not touch the branches leaves their stored form unchanged.
@@ -271,12 +267,12 @@ fn who_acts_in_the_past_keeps_both_runs_over_a_reload() {
     tab.play(60);
     assert!(tab.output("get second").is_empty(), "the branch on the stage is the one that is kept");
     assert_eq!(tab.output("get other"), "other\n3");
-    let Event::Timeline { branches, on, .. } = tab.session.timeline_event() else { panic!("news") };
+    let web_protocol::Timeline { branches, on, .. } = tab.session.timeline();
     assert_eq!((branches[0].name.as_str(), on), ("other", BranchId(0)));
     let main = &branches[1];
     assert_eq!((main.name.as_str(), main.actions), ("main", 2), "what was put");
     assert!(main.newest > fork && main.newest_ns > 0, "as far as it was played");
-    tab.ask(|id| Command::Branch { id, branch: BranchId(1), act: BranchAct::Open });
+    tab.ask(Request::Branch(BranchId(1), BranchAct::Open));
     tab.play(60);
     assert_eq!(tab.session.run().world().fingerprint(), before, "played again from its lines");
     assert_eq!(tab.output("get second"), "second\n2");
@@ -320,7 +316,7 @@ fn whoever_asks_for_the_next_thing_that_happens_does_not_wait_for_it() {
 #[test]
 fn the_next_marker_is_found_when_the_timeline_has_dropped_old_markers() {
     let mut tab = Tab::fresh(&format!("{SCENARIO}{}2s heal\n", "1s heal\n".repeat(2_100)));
-    tab.ask(|id| Command::Find { id, text: "1.5s".to_owned() });
+    tab.ask(Request::Find("1.5s".to_owned()));
     tab.play(20);
     assert!(tab.session.marks().len() < 2_100);
     tab.command(Command::NextMark);
@@ -355,11 +351,7 @@ fn a_zookeeper_session_survives_a_killed_tab_and_travels_as_a_link() {
 #[test]
 fn the_only_branch_keeps_its_name_over_two_reloads() {
     let mut tab = Tab::fresh(SCENARIO);
-    tab.ask(|id| Command::Branch {
-        id,
-        branch: BranchId(0),
-        act: BranchAct::Rename("mine".into()),
-    });
+    tab.ask(Request::Branch(BranchId(0), BranchAct::Rename("mine".into())));
     tab.play(20);
     for _ in 0..2 {
         tab = Tab::reopened(tab.shelf);
@@ -372,8 +364,8 @@ fn the_only_branch_keeps_its_name_over_two_reloads() {
 fn who_waits_for_a_moment_is_told_when_another_one_is_asked_for() {
     let mut tab = Tab::fresh(SCENARIO);
     tab.play(20);
-    let far = tab.ask(|id| Command::Seek { id, event: 1_000_000 });
-    let near = tab.ask(|id| Command::Seek { id, event: 3 });
+    let far = tab.ask(Request::Seek(1_000_000));
+    let near = tab.ask(Request::Seek(3));
     assert_eq!(tab.answer(near), Ok(Answer::Done));
     assert!(matches!(tab.answer(far), Err(Refusal::NotPossible { .. })));
 }
@@ -395,8 +387,7 @@ fn waits_for_a_timer_pass_in_real_time_and_the_rest_at_the_selected_speed() {
     assert!(tab.session.run().world().leader().is_some());
     assert!(passed_ns(&mut tab) < 11 * TURN_NS, "a healthy cluster is not hurried");
     tab.output("isolate n2");
-    let id =
-        tab.ask(|id| Command::Console { id, at: None, line: "on n2 put x 1".into(), drive: false });
+    let id = tab.ask(Request::Console { at: None, line: "on n2 put x 1".into(), drive: false });
     // At the selected speed, the timeout would take more than 4,000 turns.
     tab.play(900);
     assert!(matches!(tab.answer(id), Ok(Answer::Console(answer)) if !answer.ok));

@@ -27,7 +27,7 @@ fn opened(release: &str) -> Tab {
 }
 
 fn seek(tab: &mut Tab, event: u64) -> u64 {
-    let id = tab.ask(|id| Command::Seek { id, event });
+    let id = tab.ask(Request::Seek(event));
     tab.answer(id).expect("the event is in the run");
     tab.session.run().shown().fingerprint()
 }
@@ -69,14 +69,10 @@ fn branch_whose_past_differs_is_stored_as_its_disks() {
     for _ in 0..2 {
         tab = Tab::reopened(tab.shelf);
         tab.play(50);
-        tab.ask(|id| Command::Branch {
-            id,
-            branch: BranchId(0),
-            act: BranchAct::Rename("new".into()),
-        });
+        tab.ask(Request::Branch(BranchId(0), BranchAct::Rename("new".into())));
         tab.play(50);
     }
-    let id = tab.ask(|id| Command::Branch { id, branch: BranchId(1), act: BranchAct::Open });
+    let id = tab.ask(Request::Branch(BranchId(1), BranchAct::Open));
     tab.answer(id).expect("the branch is there");
     assert!(tab.session.run().playback(false).span.first_ns >= left.now_ns(), "it is no replay");
     tab.command(Command::Play { speed: Some(Speed { num: 1, den: 1 }) });

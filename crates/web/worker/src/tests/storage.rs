@@ -78,7 +78,7 @@ fn survive(seed: u64, lose_actions: bool) {
         assert_eq!(found, expected, "seed {seed}: an acknowledged put");
     }
     if lose_actions {
-        let id = tab.ask(|id| Command::Link { id });
+        let id = tab.ask(Request::Link);
         assert!(matches!(tab.answer(id), Err(Refusal::NotPossible { .. })), "there is no link");
     } else {
         let (shared, replayed) = tab.fingerprint_by_replay();
@@ -172,14 +172,14 @@ fn a_session_of_an_earlier_format_keeps_its_data() {
     let mut tab = Tab::of(Session::new(revived.run, revived.keeper), tab.shelf);
     tab.play(150);
     assert_eq!(tab.output("get key/7"), "key/7\n7");
-    let id = tab.ask(|id| Command::Link { id });
+    let id = tab.ask(Request::Link);
     assert!(matches!(tab.answer(id), Err(Refusal::NotPossible { .. })), "there is no link");
     // The session now has the current format, but still cannot be replayed.
     tab.output("put key/7 again");
     let mut tab = Tab::reopened(tab.shelf);
     tab.play(150);
     assert_eq!(tab.output("get key/7"), "key/7\nagain");
-    let id = tab.ask(|id| Command::Link { id });
+    let id = tab.ask(Request::Link);
     assert!(matches!(tab.answer(id), Err(Refusal::NotPossible { .. })), "there is no link");
 }
 
@@ -198,7 +198,7 @@ fn a_saved_session_goes_on_elsewhere_with_its_link() {
     let mut tab = Tab::fresh(SCENARIO);
     tab.play(60);
     tab.output("put greeting hello");
-    let id = tab.ask(|id| Command::Save { id });
+    let id = tab.ask(Request::Save);
     let Ok(Answer::File(file)) = tab.answer(id) else { panic!("there is a file") };
 
     let records = file::unpack(&file[..], u64::MAX).expect("our own file");
@@ -223,7 +223,7 @@ fn a_saved_session_goes_on_elsewhere_with_its_link() {
 fn a_saved_session_that_was_cut_or_changed_is_refused() {
     let mut tab = Tab::fresh(SCENARIO);
     tab.play(60);
-    let id = tab.ask(|id| Command::Save { id });
+    let id = tab.ask(Request::Save);
     let Ok(Answer::File(file)) = tab.answer(id) else { panic!("there is a file") };
     for length in (0..file.len()).step_by(97) {
         assert!(file::unpack(&file[..length], u64::MAX).is_err(), "cut at {length}");
@@ -268,7 +268,7 @@ fn a_full_store_can_be_left_behind() {
     let why = MemoryReason::Chosen;
     assert_eq!(tab.statuses.last(), Some(&StorageStatus::InMemory { why }));
     assert!(tab.answer(id).is_ok(), "in memory nothing waits");
-    let id = tab.ask(|id| Command::Flushed { id });
+    let id = tab.ask(Request::Flushed);
     assert!(tab.answer(id).is_err(), "and nothing is ever flushed");
 }
 
@@ -325,7 +325,7 @@ fn a_store_that_does_not_answer_makes_the_world_wait() {
 fn flushed_means_that_the_store_has_it_all() {
     let mut tab = Tab::fresh(SCENARIO);
     tab.play(100);
-    let id = tab.ask(|id| Command::Flushed { id });
+    let id = tab.ask(Request::Flushed);
     let event = tab.session.run().world().event();
     assert_eq!(tab.answer(id), Ok(Answer::Done));
     assert!(tab.shelf.read().head.event >= event, "the store knows this moment");

@@ -35,13 +35,13 @@ fn shell_lines_in_the_past_start_a_branch_with_its_own_files() {
     tab.play(60);
     let fork = tab.session.run().shown().event();
     tab.output("mkdir first; sleep 1");
-    tab.ask(|id| Command::Seek { id, event: fork });
+    tab.ask(Request::Seek(fork));
     tab.play(5);
     tab.output("crash n3");
     let mut tab = Tab::reopened(tab.shelf);
     assert!(!tab.output("ls").contains("first"));
     tab.play(5);
-    tab.ask(|id| Command::Seek { id, event: fork + 40 });
+    tab.ask(Request::Seek(fork + 40));
     tab.play(5);
     let listed = tab.output("mkdir second; ls");
     assert!(listed.contains("second") && !listed.contains("first"), "{listed}");
@@ -61,7 +61,7 @@ fn started() -> Tab {
 /// Returns each line of the console with what it printed, and how many pasted lines did not run.
 fn pasted(tab: &mut Tab, text: &str) -> (Vec<(String, String)>, usize) {
     let before = tab.lines.len();
-    let id = tab.ask(|id| Command::Paste { id, at: None, text: text.to_owned() });
+    let id = tab.ask(Request::Paste { at: None, text: text.to_owned() });
     let Ok(Answer::Pasted(_, skipped)) = tab.answer(id) else { panic!("{text}") };
     tab.play(600);
     let said = |line: &ConsoleLine| {
@@ -91,7 +91,7 @@ fn etcdctl_asks_the_chosen_server_unless_the_line_names_one() {
     let mut tab = started();
     for (line, endpoint) in [("", "n3:2379"), ("--endpoints=n2:2379", "n2:2379")] {
         let (at, line) = (Some(sim::Node(3)), format!("etcdctl endpoint status {line}"));
-        let id = tab.ask(|id| Command::Console { id, at, line, drive: true });
+        let id = tab.ask(Request::Console { at, line, drive: true });
         let Ok(Answer::Console(answer)) = tab.answer(id) else { panic!("it is answered") };
         assert!(answer.output.english().starts_with(endpoint), "{answer:?}");
     }
@@ -100,7 +100,7 @@ fn etcdctl_asks_the_chosen_server_unless_the_line_names_one() {
 #[test]
 fn file_command_without_a_prefix_reports_its_error() {
     let (mut tab, line) = (started(), "snapshot restore nope.db --data-dir=r".to_owned());
-    let id = tab.ask(|id| Command::Console { id, at: None, line, drive: true });
+    let id = tab.ask(Request::Console { at: None, line, drive: true });
     let Ok(Answer::Console(answer)) = tab.answer(id) else { panic!("it is answered") };
     let error = answer.error.map(phrase::Phrase::into_english);
     assert_eq!(error.as_deref(), Some("Error: open nope.db: no such file or directory"));
@@ -113,7 +113,7 @@ fn etcdctl_request_has_stages_and_its_output_follows_a_crash() {
     tab.command(Command::Select(selection));
     tab.command(Command::Pause);
     let line = "etcdctl put a 1 -w json && echo done".to_owned();
-    let id = tab.ask(|id| Command::Console { id, at: None, line, drive: false });
+    let id = tab.ask(Request::Console { at: None, line, drive: false });
     let frame = Frame::<View>::decode(&tab.session.run_mut().frame(false)).expect("it is a frame");
     assert!(frame.action.names.len() > 4, "{:?}", frame.action);
     tab.console("crash all");
@@ -144,8 +144,7 @@ fn etcdctl_watch_waits_for_the_startup_and_no_longer() {
 fn typed_line_gets_its_answer_after_the_user_has_been_elsewhere() {
     for line in ["put a 1", "etcdctl put a 1"] {
         let mut tab = started();
-        let id =
-            tab.ask(|id| Command::Console { id, at: None, line: line.to_owned(), drive: false });
+        let id = tab.ask(Request::Console { at: None, line: line.to_owned(), drive: false });
         tab.session.run_mut().steer(Player::pause);
         tab.session.leave();
         tab.session.resume(true);

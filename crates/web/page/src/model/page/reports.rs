@@ -14,7 +14,6 @@ use crate::model::following::Chosen;
 use crate::model::inspected::Inspected;
 use crate::model::layout::{Drawer, Layout, Origin, Recovery};
 use crate::model::over_time::Choices;
-use crate::model::timeline::Timeline;
 use crate::model::unsaved::Copies;
 use crate::model::view_model::{ViewFrame, ViewModel};
 
@@ -38,9 +37,7 @@ impl Page {
             }
             Event::Opened(opening) => self.opened(opening),
             Event::Reply { id, result } => self.replied(id, result),
-            Event::Timeline { branches, on, left, is_full, marks, planned } => {
-                self.timeline = Rc::new(Timeline { branches, on, left, is_full, marks, planned });
-            }
+            Event::Timeline(timeline) => self.timeline = Rc::new(timeline),
             Event::Console(lines) => self.console_mut().heard(lines),
             Event::Named(entry) => {
                 self.copies.own_cluster.take_if(|own| *own == entry.id());

@@ -9,10 +9,9 @@ use crate::actions::{Actions, use_actions};
 use crate::model::following::View;
 use crate::model::over_time::Choice;
 use crate::model::page::PageEvent;
-use crate::model::timeline::Timeline;
 use crate::panels::text::ToHtml as _;
 use crate::words;
-use web_protocol::{BranchAct, BranchView, Command};
+use web_protocol::{BranchAct, BranchView, Request, Timeline};
 
 /// Draws all branches of the run.
 pub(super) fn branches(timeline: &Timeline) -> Html {
@@ -47,7 +46,7 @@ fn Branch(props: &BranchProps) -> Html {
                 actions.dispatch(PageEvent::Close);
                 actions.dispatch(PageEvent::Acted);
             }
-            actions.try_to(move |request| Command::Branch { id: request, branch: id, act });
+            actions.try_to(Request::Branch(id, act));
         })
     };
     let ask = |sure: bool| {
@@ -108,7 +107,7 @@ fn BranchName(props: &NameProps) -> Html {
             return input.set_value(&name);
         }
         let act = BranchAct::Rename(input.value());
-        actions.try_to(move |request| Command::Branch { id: request, branch: id, act });
+        actions.try_to(Request::Branch(id, act));
     });
     html! {
         <input

@@ -17,7 +17,7 @@ use crate::panels::field::Field;
 use crate::panels::glyph::drawn;
 use crate::panels::text::ToHtml as _;
 use crate::words::{self, RunReport};
-use web_protocol::{Answer, Caption, Command};
+use web_protocol::{Answer, Caption, Request};
 
 /// Draws the link and its formats, or the error.
 pub(super) fn share(actions: &Actions, share: &Share) -> Html {
@@ -122,7 +122,7 @@ fn Shared(props: &Props) -> Html {
         let (actions, scenario) = (actions.clone(), scenario.clone());
         move |link| {
             if let Some(link) = link.clone() {
-                fetch_text(actions, |id| Command::LinkText { id, link }, scenario);
+                fetch_text(actions, Request::LinkText(link), scenario);
             }
         }
     });
@@ -199,7 +199,7 @@ fn caption(actions: &Actions, props: &Props, link: &UseStateHandle<(String, Stri
         let (actions, made, title) =
             (actions.clone(), made.clone(), caption.title.trim().to_owned());
         wasm_bindgen_futures::spawn_local(async move {
-            match actions.request(|id| Command::Caption { id, link, caption }).await {
+            match actions.request(Request::Caption(link, caption)).await {
                 Ok(Answer::Link(hash)) => made.set((hash, title)),
                 Ok(_) => {}
                 Err(refusal) => actions.dispatch(PageEvent::Refused(refusal.say())),

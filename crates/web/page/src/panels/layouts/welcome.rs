@@ -21,7 +21,7 @@ use crate::panels::play::stages::sentence;
 use crate::panels::storage::{self, Storage};
 use crate::panels::text::{ToHtml as _, link};
 use crate::words;
-use web_protocol::Command;
+use web_protocol::Request;
 
 /// Time to look at the idle cluster before the automatic write.
 const WRITE_AFTER_MS: u32 = 1_200;
@@ -61,7 +61,7 @@ pub(super) fn welcome(actions: &Actions, page: &Page, motion: &SharedMotion) -> 
 fn write(actions: &Actions) {
     let line = words::GREETINGS[actions.page().console.exchanges.len() % words::GREETINGS.len()]
         .to_owned();
-    actions.ask(|id| Command::Console { id, at: None, line, drive: false });
+    actions.ask(Request::Console { at: None, line, drive: false });
 }
 
 fn lab(actions: &Actions, page: &Page, scene: &ViewModel, motion: &SharedMotion) -> Html {

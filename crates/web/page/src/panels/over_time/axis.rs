@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use sim_view::timeline::BranchId;
 use sim_view::{Dashed, Node};
+use web_protocol::Timeline;
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
@@ -12,7 +13,6 @@ use crate::actions::{Actions, use_actions};
 use crate::model::over_time::plot::share;
 use crate::model::over_time::{Chart, Choice};
 use crate::model::page::PageEvent;
-use crate::model::timeline::Timeline;
 use crate::panels::size::use_size;
 use crate::panels::text::{button, option};
 use crate::panels::time_scale::labels;

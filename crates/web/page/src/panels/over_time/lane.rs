@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use sim_view::timeline::BranchId;
 use sim_view::{Node, StepChange, Task};
-use web_protocol::{Command, StepsAct};
+use web_protocol::{Request, StepsAct};
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
@@ -178,5 +178,5 @@ fn change(actions: &Actions, branch: BranchId, setting: String) {
     }
     actions.dispatch(PageEvent::Acted);
     let act = StepsAct::Change(StepChange::Setting(setting));
-    actions.try_to(|id| Command::EditSteps { id, branch, act });
+    actions.try_to(Request::EditSteps(branch, act));
 }

@@ -13,7 +13,7 @@ use std::ops::Range;
 use std::rc::Rc;
 
 use sim_view::{Node, SteadyLoad};
-use web_protocol::Command;
+use web_protocol::{Command, Timeline};
 use web_sys::Element;
 use yew::prelude::*;
 
@@ -26,7 +26,6 @@ use crate::model::over_time::lanes::Lane;
 use crate::model::over_time::plot::share;
 use crate::model::over_time::{Chart, Choice};
 use crate::model::page::{Page, PageEvent};
-use crate::model::timeline::Timeline;
 use crate::words::over_time as words;
 
 /// A shorter drag is a click, and a click this near to a mark is on the mark.

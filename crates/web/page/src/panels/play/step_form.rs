@@ -9,7 +9,7 @@ use phrase::{Phrase, Say as _};
 use sim_view::timeline::BranchId;
 use sim_view::{RunRow, StepChange, StepForm, StepsForm};
 use wasm_bindgen::JsCast as _;
-use web_protocol::{Command, StepsAct};
+use web_protocol::{Request, StepsAct};
 use web_sys::{Element, HtmlInputElement, HtmlSelectElement};
 use yew::prelude::*;
 
@@ -30,7 +30,7 @@ pub(super) fn editing(actions: &Actions, branch: BranchId, act: StepsAct) -> Cal
         if matches!(act, StepsAct::Change(_) | StepsAct::Switch) {
             actions.dispatch(PageEvent::Acted);
         }
-        actions.try_to(|id| Command::EditSteps { id, branch, act: act.clone() });
+        actions.try_to(Request::EditSteps(branch, act.clone()));
     }))
 }
 
@@ -152,9 +152,7 @@ fn sender(
                 if act == StepsAct::Close {
                     on_close.emit(());
                 }
-                if let Err(refusal) =
-                    sender.request(|id| Command::EditSteps { id, branch, act }).await
-                {
+                if let Err(refusal) = sender.request(Request::EditSteps(branch, act)).await {
                     return error.set(Some(refusal.say()));
                 }
             }

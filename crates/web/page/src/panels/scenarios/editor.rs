@@ -18,7 +18,7 @@ use crate::model::draft::{Draft, Saved};
 use crate::model::page::PageEvent;
 use crate::panels::text::ToHtml as _;
 use crate::words;
-use web_protocol::{Answer, Command, Refusal, Source, Usage};
+use web_protocol::{Answer, Command, Refusal, Request, Source, Usage};
 
 use super::caret;
 
@@ -41,7 +41,7 @@ pub(crate) fn Editor(props: &Props) -> Html {
         let (actions, now) = (actions.clone(), now.clone());
         move |is_written| {
             if !is_written {
-                fetch_text(actions, |id| web_protocol::Command::Text { id }, now);
+                fetch_text(actions, Request::Text, now);
             }
         }
     });
@@ -198,12 +198,12 @@ fn run(
     draft::save(&actions, &text);
     actions.clone().spawn(async move {
         let (loaded, before) = (text.clone(), caret::before(&area));
-        match actions.request(|id| Command::Open { id, source: Source::Text(loaded) }).await {
+        match actions.request(Request::Open(Source::Text(loaded))).await {
             Ok(_) => {
                 caret::remember(&before);
                 let line = if to_here { before.split('\n').count() } else { 0 };
                 let line = u32::try_from(line).unwrap_or(u32::MAX);
-                let step = actions.request(|id| Command::StopAtLine { id, line }).await;
+                let step = actions.request(Request::StopAtLine(line)).await;
                 actions.dispatch(PageEvent::Done(|card| matches!(card, Card::Editor)));
                 if let Ok(Answer::Stop(Some(step))) = step {
                     return navigation::start_draft(&actions, text, to_here.then_some(step));
@@ -212,7 +212,7 @@ fn run(
                 if !to_here {
                     actions.send(Command::Play { speed: None });
                 } else if let Some(text) = caret::time(&text, &before) {
-                    actions.try_to(|id| Command::Find { id, text });
+                    actions.try_to(Request::Find(text));
                 }
             }
             Err(why) => {

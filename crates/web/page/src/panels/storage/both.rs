@@ -14,7 +14,7 @@ use crate::model::scenarios::named;
 use crate::model::view_model::Part;
 use crate::panels::text::ToHtml as _;
 use crate::words::{self, EngineText};
-use web_protocol::{Answer, Command};
+use web_protocol::{Answer, Request};
 
 use super::{Props as Picture, Setting, Storage};
 
@@ -77,7 +77,7 @@ async fn picture(
     let all = scenarios::all(actions).await?;
     let (story, _) = named(&all, name).ok_or_else(|| words::no_story(name))?;
     let text = story.text.clone();
-    let answer = actions.request(|id| Command::StoryStop { id, text, number }).await;
+    let answer = actions.request(Request::StoryStop(text, number)).await;
     let Answer::View(view) = answer.map_err(|refusal| refusal.say())? else { return Ok(None) };
     let View { cluster, server, storage, annotations, writes, .. } = *view;
     let engine = EngineText::of(Engine::of(story.engine(), cluster.nodes.len() > 1));

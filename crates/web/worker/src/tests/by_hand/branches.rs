@@ -38,7 +38,7 @@ fn undo_takes_back_all_lines_of_a_task_and_keeps_them_as_a_branch() {
     tab.assert_replays();
     let mut tab = tab.reloaded();
     assert_eq!(tab.recorded(), [&all[0], "reload"]);
-    tab.ask(|id| Command::Branch { id, branch: BranchId(1), act: BranchAct::Open });
+    tab.ask(Request::Branch(BranchId(1), BranchAct::Open));
     tab.play(3);
     assert_eq!(tab.recorded(), all);
 }
@@ -136,12 +136,12 @@ fn branch_after_a_reload_does_not_repeat_the_old_future() {
     let mut tab = tab.reloaded();
     // The second branch starts where the first did, and replays through the same checkpoints.
     for line in ["on n2 put b 9", "on n2 put c 7"] {
-        tab.ask(|id| Command::Seek { id, event });
+        tab.ask(Request::Seek(event));
         tab.play(1);
         tab.type_in(line);
         play_on(&mut tab);
         assert_eq!(tab.recorded(), ["on n2 put a 1", line]);
-        tab.ask(|id| Command::Seek { id, event: event + 1_000 });
+        tab.ask(Request::Seek(event + 1_000));
         tab.play(1);
         assert_eq!(tab.recorded(), ["on n2 put a 1", line], "also when it is replayed");
         tab.assert_replays();

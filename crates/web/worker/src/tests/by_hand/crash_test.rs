@@ -24,8 +24,8 @@ impl Tab {
         *frame.crash_test.unwrap_or_else(|| panic!("{:?}", frame.action.refusal))
     }
 
-    fn link(&mut self, command: impl FnOnce(RequestId) -> Command) -> Link {
-        let id = self.ask(command);
+    fn link(&mut self, request: Request) -> Link {
+        let id = self.ask(request);
         let Ok(Answer::Link(link)) = self.answer(id) else { panic!("there is a link") };
         Link::decode(&link).expect("our own link")
     }
@@ -79,7 +79,7 @@ fn crash_test_links_open_the_same_grid_and_the_same_recovery() {
         Some(sent)
     );
 
-    let link = tab.link(|id| Command::Recovery { id, screen: String::new() });
+    let link = tab.link(Request::Recovery(String::new()));
     let mut world = World::of_scenario(&link.scenario);
     world.run_to_event(link.moment);
     assert!(

@@ -37,7 +37,7 @@ fn fault_that_arrives_late_happens_at_the_stage_that_the_user_saw() {
     tab.write("cat");
     let seen = Some(tab.play_to("Written"));
     tab.play_to("Synced");
-    tab.ask(|id| Command::Perform { id, line: "crash all".to_owned(), seen });
+    tab.ask(Request::Perform { line: "crash all".to_owned(), seen });
     let sentence = tab.watch().remove(0).sentence;
     assert!(sentence.contains("it was not synced"), "{sentence}");
     tab.assert_replays();

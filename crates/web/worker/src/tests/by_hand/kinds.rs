@@ -43,7 +43,7 @@ fn open(kind: RunKind) -> Tab {
     };
     let mut tab = Tab::visiting(run);
     if kind == RunKind::Live(()) {
-        tab.ask(|id| Command::Follow { id, piece: format!("{SCENARIO}1s end"), begins: true });
+        tab.ask(Request::Follow { piece: format!("{SCENARIO}1s end"), begins: true });
     }
     tab.play(5);
     tab
@@ -52,7 +52,7 @@ fn open(kind: RunKind) -> Tab {
 impl Tab {
     /// Saves the session to a file, and opens that.
     pub(super) fn opened_file(&mut self) -> Run {
-        let id = self.ask(|id| Command::Save { id });
+        let id = self.ask(Request::Save);
         let Ok(Answer::File(file)) = self.answer(id) else { panic!("there is a file") };
         let records = file::unpack(&file[..], u64::MAX).expect("our own file");
         let stored = Stored::from_records(records).expect("undamaged").expect("a session");
@@ -80,11 +80,11 @@ fn each_kind_is_listed_editable_and_shareable_as_its_row_says() {
         let steps = tab.frame().steps;
         assert_eq!(steps.is_some(), rules.is_listed, "{kind:?}");
         assert_eq!(steps.is_some_and(|it| it.can_change), rules.is_editable, "{kind:?}");
-        let id = tab.ask(|id| Command::Link { id });
+        let id = tab.ask(Request::Link);
         assert_eq!(tab.answer(id).is_ok(), rules.is_shareable, "{kind:?}");
 
         let act = StepsAct::Change(sim::view::StepChange::Setting("seed=8".to_owned()));
-        let id = tab.ask(|id| Command::EditSteps { id, branch: BranchId(0), act });
+        let id = tab.ask(Request::EditSteps(BranchId(0), act));
         assert_eq!(tab.answer(id).is_ok(), rules.is_editable, "{kind:?}");
     }
 }
@@ -119,7 +119,7 @@ fn each_kind_keeps_a_change_through_a_reload_and_a_second_tab_as_its_row_says() 
             assert!(tab.pending.is_empty() && tab.statuses.iter().all(is_in_memory), "{kind:?}");
             tab.session.save_as_copy();
         }
-        let id = tab.ask(|id| Command::Flushed { id });
+        let id = tab.ask(Request::Flushed);
         assert_eq!(tab.answer(id), Ok(Answer::Done));
         assert!(!tab.session.has_unsaved_work(), "{kind:?}");
 
@@ -142,7 +142,7 @@ fn is_in_memory(status: &StorageStatus) -> bool {
 #[test]
 fn a_file_may_hold_secrets_if_any_of_its_branches_does() {
     let mut tab = Tab::of_text(RECORDING);
-    let id = tab.ask(|id| Command::Seek { id, event: 3 });
+    let id = tab.ask(Request::Seek(3));
     assert_eq!(tab.answer(id), Ok(Answer::Done));
     tab.session.run_mut().timeline_mut().branch_without_future();
     assert!(!tab.session.run().world().has_external_actions());
@@ -161,7 +161,7 @@ fn a_challenge_with_real_requests_is_saved_only_on_request() {
         if rename {
             tab.session.note_user_command(&Command::Undo);
             let act = BranchAct::Rename("mine".to_owned());
-            tab.ask(|id| Command::Branch { id, branch: BranchId(0), act });
+            tab.ask(Request::Branch(BranchId(0), act));
         } else {
             tab.change_by_hand();
         }

@@ -75,10 +75,10 @@ fn play_never_takes_a_run_past_what_can_be_opened() {
 #[test]
 fn a_seek_ends_at_the_limit_and_the_past_stays_open() {
     let mut tab = Tab::of_text(&format!("cluster etcd nodes=3 seed=1\n1s {LOAD}")).limited();
-    let id = tab.ask(|id| Command::Seek { id, event: 10_000_000 });
+    let id = tab.ask(Request::Seek(10_000_000));
     assert!(tab.answer(id).is_err());
     assert_eq!(tab.frame().playback.limit, Some(Limit::Files(10 * MB)));
-    let id = tab.ask(|id| Command::Seek { id, event: 100 });
+    let id = tab.ask(Request::Seek(100));
     assert_eq!(tab.answer(id), Ok(Answer::Done));
     assert_eq!((tab.world().event(), tab.frame().playback.limit), (100, None));
 }
@@ -110,14 +110,14 @@ fn a_run_pauses_for_lack_of_memory_and_goes_on_when_there_is_some() {
     assert_eq!(tab.world().event(), event);
     USED_MEMORY.set(0);
     assert_eq!(tab.play_to_limit(), None);
-    let id = tab.ask(|id| Command::Seek { id, event: event / 2 });
+    let id = tab.ask(Request::Seek(event / 2));
     assert_eq!(tab.answer(id), Ok(Answer::Done), "the past needs no checkpoint but the first");
 }
 
 #[test]
 fn a_file_that_needs_too_much_memory_is_refused() {
     let mut tab = Tab::by_hand("etcd");
-    let id = tab.ask(|id| Command::Save { id });
+    let id = tab.ask(Request::Save);
     let Ok(Answer::File(file)) = tab.answer(id) else { panic!("there is a file") };
     let bytes = tab.world().file_bytes();
     assert!(matches!(file::unpack(&file[..], bytes / 4), Err(FileError::TooLarge(_))));

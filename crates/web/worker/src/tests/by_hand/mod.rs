@@ -15,7 +15,7 @@ mod unfinished_edit;
 mod what_if;
 mod work;
 
-use sim::view::{Node, Picture, StageView, Task, TaskOptions};
+use sim::view::{Node, Picture, Query, StageView, Task, TaskOptions, Window};
 use web_protocol::{Move, Selection};
 
 use super::*;
@@ -30,7 +30,7 @@ impl Tab {
     }
 
     fn reloaded(mut self) -> Tab {
-        let id = self.ask(|id| Command::Flushed { id });
+        let id = self.ask(Request::Flushed);
         assert_eq!(self.answer(id), Ok(Answer::Done));
         Tab::reopened(self.shelf).settled()
     }
@@ -43,15 +43,12 @@ impl Tab {
     }
 
     fn look_at(&mut self, node: Node) {
-        let selection = Selection {
-            has_stages: true,
-            is_by_hand: true,
-            has_storage: true,
-            ..Selection::default()
-        };
-        let hidden = sim::view::Window { first: 0, rows: 0 };
+        let hidden = Window { first: 0, rows: 0 };
         let node = Some(node);
-        self.command(Command::Select(Selection { node, keys: hidden, steps: hidden, ..selection }));
+        let query =
+            Query { node, has_storage: true, keys: hidden, steps: hidden, ..Query::default() };
+        let selection = Selection { query, over_time: None, has_stages: true, is_by_hand: true };
+        self.command(Command::Select(selection));
     }
 
     fn world(&self) -> &World {
@@ -67,7 +64,7 @@ impl Tab {
     }
 
     fn type_in(&mut self, line: &str) {
-        self.ask(|id| Command::Console { id, at: None, line: line.to_owned(), drive: false });
+        self.ask(Request::Console { at: None, line: line.to_owned(), drive: false });
     }
 
     /// Starts a task, and accepts its offer if it has one.
@@ -82,12 +79,12 @@ impl Tab {
     }
 
     fn start_with(&mut self, task: Task, options: TaskOptions) {
-        self.ask(|id| Command::Task { id, task, options });
+        self.ask(Request::Task(task, options));
     }
 
     /// Presses a button that plays a line.
     fn perform(&mut self, line: &str) {
-        self.ask(|id| Command::Perform { id, line: line.to_owned(), seen: None });
+        self.ask(Request::Perform { line: line.to_owned(), seen: None });
         self.command(Command::Play { speed: None });
     }
 

@@ -12,11 +12,10 @@ const LOAD: SteadyLoad = SteadyLoad { rate: 20, keys: 5, value_bytes: 256, secon
 impl Tab {
     fn look_over_time(&mut self, dashed: Dashed, has_stages: bool) {
         self.command(Command::Select(Selection {
-            node: Some(Node(1)),
+            query: Query { node: Some(Node(1)), ..Query::default() },
             over_time: Some(dashed),
             has_stages,
             is_by_hand: has_stages,
-            ..Selection::default()
         }));
     }
 
@@ -48,7 +47,7 @@ impl Tab {
     }
 
     fn metrics(&mut self) -> String {
-        let id = self.ask(|id| Command::Metrics { id });
+        let id = self.ask(Request::Metrics);
         let Ok(Answer::Text(table)) = self.answer(id) else { panic!("no table") };
         table
     }
@@ -159,7 +158,7 @@ fn a_what_if_outside_the_view_also_names_its_effect() {
 fn both_runs_have_their_curves_right_after_a_reload() {
     let mut tab = Tab::after_load("etcd");
     let before = tab.set("auto-compaction=10s");
-    let id = tab.ask(|id| Command::Flushed { id });
+    let id = tab.ask(Request::Flushed);
     assert_eq!(tab.answer(id), Ok(Answer::Done));
     let mut tab = Tab::reopened(tab.shelf);
     tab.look_over_time(Dashed::Original, true);
@@ -211,7 +210,7 @@ fn any_branch_can_be_dashed() {
 #[test]
 fn a_link_has_the_senders_numbers() {
     let mut sender = Tab::after_load("ensemble-3");
-    let id = sender.ask(|id| Command::Link { id });
+    let id = sender.ask(Request::Link);
     let Ok(Answer::Link(link)) = sender.answer(id) else { panic!("no link") };
     let mut reader = Tab::of_link(&Link::decode(&link).expect("our own link"));
     assert_eq!(reader.metrics(), sender.metrics());

@@ -15,7 +15,7 @@ fn has(link: &Link, word: &str) -> bool {
 
 impl Tab {
     fn link_of_script(&mut self) -> Link {
-        let id = self.ask(|id| Command::Link { id });
+        let id = self.ask(Request::Link);
         let Ok(Answer::Link(link)) = self.answer(id) else { panic!("there is a link") };
         Link::decode(&link).expect("our own link")
     }

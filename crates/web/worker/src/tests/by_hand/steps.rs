@@ -52,7 +52,7 @@ impl Tab {
 
     /// Returns the default link, and the link with the original if that differs.
     pub(super) fn links(&mut self) -> (Link, Option<Link>) {
-        let id = self.ask(|id| Command::Share { id, screen: String::new() });
+        let id = self.ask(Request::Share(String::new()));
         let Ok(Answer::Shared { link, with_original }) = self.answer(id) else {
             panic!("there should be a link")
         };
@@ -83,7 +83,7 @@ impl Tab {
     }
 
     pub(super) fn all_rows(&mut self) -> Vec<RunRow> {
-        let id = self.ask(|id| Command::Steps { id });
+        let id = self.ask(Request::Steps);
         let Ok(Answer::Steps(rows)) = self.answer(id) else { panic!("there should be rows") };
         rows
     }
@@ -122,7 +122,7 @@ impl Tab {
 
     /// Plays at the speed *Auto* from the start, and returns the stages that were shown.
     fn played(&mut self) -> Vec<(usize, String)> {
-        self.command(Command::Seek { id: 0, event: 0 });
+        self.command(Command::Ask(0, Request::Seek(0)));
         self.command(Command::Play { speed: None });
         let mut stages = Vec::new();
         for _ in 0..2_000 {
@@ -250,16 +250,20 @@ fn link_with_no_stage_or_an_outdated_position_opens_at_the_stage_of_its_event() 
 #[test]
 fn link_opens_at_a_stage_that_only_the_opened_database_has() {
     let opened = Some(sim::view::Opened::Database(None));
-    let in_database =
-        Selection { opened, has_stages: true, is_by_hand: true, ..Selection::default() };
+    let in_database = Selection {
+        query: Query { opened, ..Query::default() },
+        has_stages: true,
+        is_by_hand: true,
+        ..Selection::default()
+    };
     let mut sender = Tab::after_moves("etcd", "Write");
-    sender.command(Command::Select(in_database.clone()));
+    sender.command(Command::Select(in_database));
     let count = sender.retold().len();
     sender.go(Move::Step(0));
     let mut scopes = Vec::new();
     for _ in 0..count {
         let mut reader = Tab::of_link(&sender.shared());
-        reader.command(Command::Select(in_database.clone()));
+        reader.command(Command::Select(in_database));
         assert_eq!(reader.shown_stage(), sender.shown_stage());
         scopes.extend(reader.frame().action.stage.map(|(_, stage)| stage.scope));
         sender.go(Move::Next);
@@ -400,7 +404,7 @@ fn link_cannot_make_a_step_run_for_days() {
     let text = "cluster etcd nodes=3 seed=1 tick=20ms\n1s put a 1\n2000000s put a 2\n";
     let (second, far) = (sim::scenario::SECOND_NS, 2_000_000 * sim::scenario::SECOND_NS);
     let mut tab = Tab::of_text(text);
-    let id = tab.ask(|id| Command::Seek { id, event: 1_000 });
+    let id = tab.ask(Request::Seek(1_000));
     tab.session.run_mut().select(&Selection::default());
     assert_eq!(tab.answer(id), Ok(Answer::Done));
     let run = tab.session.run_mut();
@@ -444,7 +448,7 @@ fn groups_of_a_link_are_not_trusted() {
 fn reload_plays_the_stages_that_its_link_has() {
     for preset in PRESETS {
         let mut tab = Tab::after_moves(preset, "Write");
-        let id = tab.ask(|id| Command::Flushed { id });
+        let id = tab.ask(Request::Flushed);
         assert_eq!(tab.answer(id), Ok(Answer::Done));
         let mut revived = revive(tab.shelf.read()).expect("the session goes on");
         revived.run.await_reload_stages();
@@ -462,7 +466,7 @@ fn reload_plays_the_stages_that_its_link_has() {
 #[test]
 fn reload_that_replays_differently_plays_no_stages() {
     let mut tab = Tab::after_moves("etcd", "Write");
-    let id = tab.ask(|id| Command::Flushed { id });
+    let id = tab.ask(Request::Flushed);
     assert_eq!(tab.answer(id), Ok(Answer::Done));
     let mut stored = tab.shelf.read();
     stored.actions = stored.actions.map(|lines| lines.replace("put pet cat", "get pet-cat"));

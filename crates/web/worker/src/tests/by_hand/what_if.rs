@@ -19,7 +19,7 @@ impl Tab {
 
     pub(super) fn send_edit(&mut self, act: StepsAct) -> RequestId {
         let branch = self.session.run().branch();
-        self.ask(|id| Command::EditSteps { id, branch, act })
+        self.ask(Request::EditSteps(branch, act))
     }
 
     pub(super) fn try_edit(&mut self, act: StepsAct) -> Result<(), String> {
@@ -260,11 +260,8 @@ fn only_the_users_change_asks_for_a_copy() {
         (StepsAct::Change(StepChange::LeaveOut(0)), true),
     ] {
         let mut tab = Tab::of_text(TYPED);
-        tab.session.note_user_command(&Command::EditSteps {
-            id: 0,
-            branch: BranchId(0),
-            act: act.clone(),
-        });
+        tab.session
+            .note_user_command(&Command::Ask(0, Request::EditSteps(BranchId(0), act.clone())));
         _ = tab.try_edit(act.clone());
         assert_eq!(
             (tab.session.needs_copy(), tab.session.needs_warning()),
@@ -314,7 +311,7 @@ fn act_at_random(mut tab: Tab, pick: &mut impl FnMut(usize) -> usize) -> Tab {
             return tab;
         }
         3 => {
-            let id = tab.ask(|id| Command::Flushed { id });
+            let id = tab.ask(Request::Flushed);
             assert_eq!(tab.answer(id), Ok(Answer::Done));
             let mut tab = Tab::reopened(tab.shelf);
             tab.look_at(Node(1));
@@ -400,7 +397,7 @@ fn reload_inside_a_scenario_keeps_the_original() {
     tab.go(Move::Step(0));
     tab.edit(StepsAct::Note(4, "gets 1".into()));
     let (rows, text) = (tab.rows(), tab.text());
-    let id = tab.ask(|id| Command::Flushed { id });
+    let id = tab.ask(Request::Flushed);
     assert_eq!(tab.answer(id), Ok(Answer::Done));
     let mut tab = Tab::reopened(tab.shelf);
     tab.play(200);

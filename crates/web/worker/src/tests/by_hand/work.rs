@@ -13,7 +13,7 @@ fn write_both(tab: &mut Tab) -> u64 {
 }
 
 fn seek(tab: &mut Tab, event: u64) {
-    let id = tab.ask(|id| Command::Seek { id, event });
+    let id = tab.ask(Request::Seek(event));
     assert_eq!(tab.answer(id), Ok(Answer::Done));
 }
 
@@ -60,13 +60,6 @@ fn with_room_for_branches(preset: &str, bytes: u64) -> Tab {
     assert!(!world.remembers_all());
     let keeper = Keeper::anew(0, &world).with_room_for_branches(bytes);
     Tab::of(Session::new(Run::new(world, true), keeper), MemoryStore::default()).settled()
-}
-
-fn timeline(tab: &Tab) -> (Vec<web_protocol::BranchView>, Option<BranchId>) {
-    let Event::Timeline { branches, left, .. } = tab.session.timeline_event() else {
-        panic!("it is the timeline")
-    };
-    (branches, left)
 }
 
 #[test]
@@ -124,12 +117,16 @@ fn past_line_starts_a_branch_only_if_it_does_more_than_read() {
         let mut tab = Tab::by_hand(preset);
         let event = write_both(&mut tab);
         for line in reads.iter().chain(changes) {
-            tab.ask(|id| Command::Branch { id, branch: BranchId(0), act: BranchAct::Open });
+            tab.ask(Request::Branch(BranchId(0), BranchAct::Open));
             seek(&mut tab, event);
             let id = tab.console(line);
             assert!(matches!(tab.answer(id), Ok(Answer::Console(answer)) if answer.ok), "{line}");
             assert_eq!(tab.session.run().branch().0 != 0, changes.contains(line), "{line}");
-            assert_eq!(timeline(&tab).1, changes.contains(line).then_some(BranchId(0)), "{line}");
+            assert_eq!(
+                tab.session.timeline().left,
+                changes.contains(line).then_some(BranchId(0)),
+                "{line}"
+            );
         }
     }
 }
@@ -166,11 +163,7 @@ fn replay_reports_progress_and_changes_nothing_if_it_is_cancelled() {
     let before = tab.frame().playback.replay_percent.unwrap();
     crawl(&mut tab, 15);
     assert!((before + 1..100).contains(&tab.frame().playback.replay_percent.unwrap()));
-    let refused = tab.ask(|id| Command::Task {
-        id,
-        task: Task::Delete("pet".to_owned()),
-        options: TaskOptions::default(),
-    });
+    let refused = tab.ask(Request::Task(Task::Delete("pet".to_owned()), TaskOptions::default()));
     assert_eq!(tab.answer(refused), Err(Refusal::Replaying));
     let waiting = tab.console("del pet");
     tab.command(Command::CancelReplay);
@@ -195,7 +188,7 @@ fn replay_holds_back_an_action_until_it_has_arrived() {
     tab.command(Command::Undo);
     crawl(&mut tab, 2);
     let write = tab.console("put a 1");
-    let text = tab.ask(|id| Command::Text { id });
+    let text = tab.ask(Request::Text);
     assert!(matches!(tab.answer(text), Ok(Answer::Text(text)) if text.contains("put a 1")));
     assert!(matches!(tab.answer(write), Ok(Answer::Console(answer)) if answer.ok));
     assert_eq!(read(&mut tab), "cat");
@@ -207,11 +200,11 @@ fn replay_of_a_stored_branch_survives_a_reload_on_its_way() {
     tab.command(Command::Undo);
     tab.play(3);
     let mut tab = tab.reloaded();
-    tab.ask(|id| Command::Branch { id, branch: BranchId(1), act: BranchAct::Open });
+    tab.ask(Request::Branch(BranchId(1), BranchAct::Open));
     crawl(&mut tab, 5);
     let mut tab = Tab::reopened(tab.shelf).settled();
     assert_eq!(read(&mut tab), "cat");
-    tab.ask(|id| Command::Branch { id, branch: BranchId(1), act: BranchAct::Open });
+    tab.ask(Request::Branch(BranchId(1), BranchAct::Open));
     // The user still sees the other branch.
     tab.command(Command::Undo);
     assert_eq!(tab.output("get pet"), "pet\ndog");
@@ -226,7 +219,7 @@ fn branch_without_a_scenario_keeps_its_disks_and_its_console() {
         tab.play(3);
         for (value, lines) in [("dog", 2), ("cat", 1), ("dog", 3)] {
             tab = tab.reloaded();
-            tab.ask(|id| Command::Branch { id, branch: BranchId(1), act: BranchAct::Open });
+            tab.ask(Request::Branch(BranchId(1), BranchAct::Open));
             assert!(tab.frame().playback.playing, "its servers restart");
             assert_eq!(tab.lines.len(), lines, "{preset}");
             assert_eq!(read(&mut tab), value, "{preset}");
@@ -245,7 +238,8 @@ fn branch_beyond_the_limit_is_reported() {
         tab.play(3);
         assert_eq!(tab.session.has_unsaved_work(), has_unsaved_work);
     }
-    let omitted: Vec<bool> = timeline(&tab).0.iter().map(|branch| branch.is_omitted).collect();
+    let omitted: Vec<bool> =
+        tab.session.timeline().branches.iter().map(|branch| branch.is_omitted).collect();
     assert_eq!(omitted, [false, true, false]);
     assert_eq!(tab.opened_file().timeline().branches().len(), 3);
     assert!(tab.session.has_unsaved_work());
@@ -257,7 +251,8 @@ fn unsaved_changes_begin_with_a_write_and_end_when_the_store_has_the_copy() {
     let mut tab =
         Tab::of(Session::new(run, MemoryReason::Visiting), MemoryStore::default()).settled();
     for (line, is_change) in [("help", false), ("get a", false), ("put b 2", true)] {
-        let command = Command::Console { id: 0, at: None, line: line.to_owned(), drive: false };
+        let command =
+            Command::Ask(0, Request::Console { at: None, line: line.to_owned(), drive: false });
         tab.session.note_user_command(&command);
         tab.output(line);
         assert_eq!(tab.session.has_unsaved_changes(), is_change, "{line}");
@@ -299,7 +294,7 @@ fn reload_promises_the_acknowledged_writes_only_if_it_keeps_them() {
         tab.type_in(fault);
         tab.write("dog");
         tab.watch();
-        let id = tab.ask(|id| Command::Flushed { id });
+        let id = tab.ask(Request::Flushed);
         assert_eq!(tab.answer(id), Ok(Answer::Done));
         let recovery = revive(tab.shelf.read()).expect("it is stored").recovery;
         let value = tab.reloaded().world().machine(Node(1)).server().unwrap().value(b"/pet");
@@ -332,7 +327,7 @@ fn new_branch_waits_for_the_slice_in_flight() {
     let mut tab = Tab::by_hand("etcd");
     let event = write_both(&mut tab);
     seek(&mut tab, event);
-    tab.ask(|id| Command::Flushed { id });
+    tab.ask(Request::Flushed);
     tab.turn();
     assert_eq!(tab.pending.len(), 1);
     let id = tab.console("put pet owl");

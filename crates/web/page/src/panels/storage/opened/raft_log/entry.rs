@@ -1,7 +1,7 @@
 //! The selected entry of the Raft log, with the ways to its record and its row.
 
 use sim_view::{EntryState, EntryView, PagePick};
-use web_protocol::Command;
+use web_protocol::Request;
 use web_protocol::quantity::size;
 use yew::prelude::*;
 
@@ -25,7 +25,7 @@ pub(super) fn selected(canvas: &Canvas<'_>, actions: &Actions, entry: &EntryView
     let actions = actions.clone();
     let seek = Callback::from(move |_| {
         let text = format!("index {index}");
-        actions.try_to(move |id| Command::Find { id, text });
+        actions.try_to(Request::Find(text));
     });
     let write = canvas.props.writes.iter().find(|write| write.entry == Some((index, term)));
     let revision =
