@@ -51,6 +51,6 @@ async fn a_checksum_continues_the_one_before_it_until_a_flip_breaks_the_chain() 
 #[wasm_bindgen_test]
 async fn a_vote_names_its_server() {
     let mut screen = opened("Write-ahead log").await;
-    screen.click("Next record").await;
+    screen.click("Previous record").await;
     assert!(screen.texts("[data-field=data] td:last-child")[0].contains("vote n1,"));
 }
