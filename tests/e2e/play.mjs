@@ -67,7 +67,8 @@ async function walk({ page }, checks = {}) {
 const over = ({ page }) => page.locator(".play-stages[data-over=true]").waitFor();
 
 /** Pauses at the end of the last action, so that the next action has a fixed time. */
-const lastStage = async (visitor) => visitor.stage(await visitor.page.locator(".play-stages > ol > li > button").last().textContent());
+const lastStage = async (visitor) =>
+  visitor.stage(await visitor.page.locator(".play-stages > ol > li > button").last().textContent());
 
 async function cutAt(visitor, stage) {
   const leader = await visitor.leader();
@@ -306,7 +307,8 @@ function journey(claim, test, cluster, screen, options = {}) {
   return {
     claim: `play: ${claim} (${cluster.name}, ${screen})`,
     journey: test === lose && cluster === ETCD && screen === "laptop",
-    test: ({ address }) => visit({ address: address + (link ?? "#workbench") }, play, { viewport: SCREENS[screen], ...options }),
+    test: ({ address }) =>
+      visit({ address: address + (link ?? "#workbench") }, play, { viewport: SCREENS[screen], ...options }),
   };
 }
 

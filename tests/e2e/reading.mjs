@@ -352,7 +352,8 @@ export const reading = [
         await page.getByRole("columnheader", { name: "version" }).waitFor();
         const last = page.locator(".keys-table .pick").last();
         await last.click();
-        await page.locator(".reading .lifelines").getByRole("group", { name: await last.textContent(), exact: true }).waitFor();
+        const lifelines = page.locator(".reading .lifelines");
+        await lifelines.getByRole("group", { name: await last.textContent(), exact: true }).waitFor();
       }),
   },
   {

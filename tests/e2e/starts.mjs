@@ -4,7 +4,7 @@
 // that depends on an election therefore starts here. Its later actions have fixed times too, if each comes while the
 // run is paused, or before the previous action has played to its end.
 //
-// `quorarium open LINK` prints a link's scenario. To make another link, call `load`, `seek` and `link` of the page's API.
+// `quorarium open LINK` prints a link's scenario. To make another, call the API's `load`, `seek` and `link`.
 
 /** Three etcd servers at 0.7 s. n2 leads. */
 export const PAUSED_ETCD =

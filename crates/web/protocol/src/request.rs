@@ -19,8 +19,8 @@ pub enum Request {
         /// Set by a script: a paused run goes on until the response arrives, and the transcript omits the line.
         drive: bool,
     },
-    /// Executes several console lines as a script: each waits for the one before it, and a line that cannot be understood
-    /// ends the script. Answers `Pasted`.
+    /// Executes several console lines as a script: each waits for the one before it, and a line that cannot be
+    /// understood ends the script. Answers `Pasted`.
     Paste {
         /// As for [`Request::Console`].
         at: Option<Node>,
@@ -31,8 +31,8 @@ pub enum Request {
     Perform {
         /// One line of the scenario language, without a time: `crash n1`, `partition n1 | n2 n3`.
         line: String,
-        /// The number of the action and the position of its stage that the user saw. A crash or a partition happens there,
-        /// even if playback has gone on since.
+        /// The number of the action and the position of its stage that the user saw. A crash or a partition happens
+        /// there, even if playback has gone on since.
         seen: Option<(u32, usize)>,
     },
     /// Carries out a task, stage by stage, and answers as soon as it is accepted or refused.

@@ -223,7 +223,8 @@ impl Actions {
 
     fn send_task(&self, task: Task, options: TaskOptions, refused: impl FnOnce() + 'static) {
         browser::ask_to_keep();
-        let (actions, reply) = (self.clone(), self.request(Request::Task(task, options)));
+        let actions = self.clone();
+        let reply = self.request(Request::Task(task, options));
         self.dispatch(PageEvent::Acted);
         self.spawn(async move {
             let Err(refusal) = reply.await else { return };
@@ -343,7 +344,8 @@ impl Actions {
     /// Runs a pasted script, and adds its lines to the prompt's history.
     pub(crate) fn paste(&self, request: Request) {
         browser::ask_to_keep();
-        let (actions, reply) = (self.clone(), self.request(request));
+        let actions = self.clone();
+        let reply = self.request(request);
         self.spawn(async move {
             match reply.await {
                 Ok(Answer::Pasted(lines, skipped)) => {

@@ -48,7 +48,8 @@ pub(crate) fn do_with(actions: &Actions, session: SessionId, act: SessionAct) {
 
 /// Sends a request, then closes or refreshes the dialog.
 fn carry_out(actions: &Actions, closes: bool, request: Request) {
-    let (actions, coming) = (actions.clone(), actions.request(request));
+    let coming = actions.request(request);
+    let actions = actions.clone();
     wasm_bindgen_futures::spawn_local(async move {
         let event = match coming.await {
             Ok(Answer::Sessions(list)) => PageEvent::Sessions(list),

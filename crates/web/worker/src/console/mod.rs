@@ -1,7 +1,7 @@
 //! The console: the lines that wait for a response, and the terminal that runs shell lines.
 //!
-//! A [`Console`] reads worlds and writes the transcript in the [`Journal`]. The run executes the lines, because an action
-//! can also start a branch and a step.
+//! A [`Console`] reads worlds and writes the transcript in the [`Journal`]. The run executes the lines, because an
+//! action can also start a branch and a step.
 //!
 //! - A line that waits leaves the console exactly once: with its response, or as a request to refuse.
 //! - A script's line (`drive`) makes a paused run go on until its response. A typed line waits for the user to play.

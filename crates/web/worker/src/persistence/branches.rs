@@ -6,7 +6,8 @@
 //!
 //! A branch is stored as its scenario. If no scenario reproduces it, as in a cluster that was booted from files, its
 //! `lines` are empty and the next image has its disks. Such a branch comes back like the current branch: its servers
-//! restart. Each branch has its curves, so that they need no replay. Earlier releases wrote only the first part, or two.
+//! restart. Each branch has its curves, so that they need no replay. Earlier releases wrote only the first part, or
+//! two.
 
 use disk::{Disk, PageKey};
 use phrase::{Phrase, say};

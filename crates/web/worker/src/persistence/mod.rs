@@ -1,7 +1,7 @@
 //! Persistence: where a run is kept, and when it is written there.
 //!
-//! A [`Persistence`] reads a [`Run`] and returns [`Slice`]s, which the shell writes to IndexedDB. It changes the run only
-//! to finish its current nanosecond, and to collect its disks' changes.
+//! A [`Persistence`] reads a [`Run`] and returns [`Slice`]s, which the shell writes to IndexedDB. It changes the run
+//! only to finish its current nanosecond, and to collect its disks' changes.
 //!
 //! - No reply or frame shows an acknowledged write before the store has it (`keeper`).
 //! - The store has the open branch with its disks, and the others as scenarios (`branches`). Opening another branch

@@ -1,5 +1,5 @@
-//! Sets the speed on the way to the next moment that has a sentence: a stage of an action, a stop of a story, or the end
-//! of a turn in a challenge.
+//! Sets the speed on the way to the next moment that has a sentence: a stage of an action, a stop of a story, or the
+//! end of a turn in a challenge.
 //!
 //! Each of them is found by running ahead, and is then approached at a [`Pace`], in place of the speed that the user has
 //! selected. Time in which only timers run takes at most two seconds.

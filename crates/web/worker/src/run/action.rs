@@ -1,5 +1,5 @@
-//! Carries out the user's actions at the displayed time: console lines, buttons and tasks. In the past, an action starts
-//! a branch.
+//! Carries out the user's actions at the displayed time: console lines, buttons and tasks. In the past, an action
+//! starts a branch.
 //!
 //! An action only adds lines, and a [`Group`] that keeps them together. If another action is still playing, a fault
 //! happens at the moment on screen, because the user wants to see what it does there. So does a request for a chosen

@@ -3,8 +3,8 @@
 //! The open branch stays as it is until the replay has ended. The result is a new branch, which replaces the result of
 //! the change before it, unless the user has acted there since.
 //!
-//! The journal has the change until its replay ends, so a saved cluster stores it. If the page closes or the user leaves
-//! the run before that, the replay starts again when the run next opens.
+//! The journal has the change until its replay ends, so a saved cluster stores it. If the page closes or the user
+//! leaves the run before that, the replay starts again when the run next opens.
 
 use phrase::{Phrase, say};
 use sim::view::{StepChange, StepsForm};

@@ -114,8 +114,8 @@ impl Run {
         self.game().is_some() || self.exercise().is_some()
     }
 
-    /// Notes that the user has acted, or has opened or named a branch. That ends an attempt, because its moves or lines no longer
-    /// make this run, and only some branches of real data may have a scenario.
+    /// Notes that the user has acted, or has opened or named a branch. That ends an attempt, because its moves or lines
+    /// no longer make this run, and only some branches of real data may have a scenario.
     pub(super) fn renew_kind(&mut self) {
         if self.is_attempt() {
             // The terminal's own programs are external clients too, so only the scenario tells of real ones.

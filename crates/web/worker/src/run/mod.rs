@@ -1,7 +1,7 @@
 //! A run: its kind and its parts, and what the user can do with them. It needs neither storage nor a browser.
 //!
-//! Its parts are the [`Player`], the list of steps and the console, which share the [`Journal`]. Whatever the user does
-//! to several of them is a method of [`Run`]:
+//! Its parts are the [`Player`], the list of steps and the console, which share the [`Journal`]. A change to several of
+//! them is a method of [`Run`]:
 //!
 //! | module | what the user does |
 //! |---|---|

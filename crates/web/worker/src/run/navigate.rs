@@ -123,8 +123,8 @@ impl Run {
         while self.player.event() < event && self.run_event() {}
     }
 
-    /// Goes back to the stage that the user saw, if playback has reached a later stage since, and the line is a crash or
-    /// a partition. Another line may name a message that is younger than that stage.
+    /// Goes back to the stage that the user saw, if playback has reached a later stage since, and the line is a crash
+    /// or a partition. Another line may name a message that is younger than that stage.
     pub(crate) fn return_to_stage(&mut self, line: &str, (opened, at): (u32, usize)) {
         let action = read_command(line, self.world().spec().context());
         if matches!(

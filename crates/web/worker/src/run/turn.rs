@@ -279,8 +279,8 @@ impl Run {
 
     // ---- a reload ----
 
-    /// Holds a run that has just been reloaded, until the page selects a server. The first stages of a reload pass within
-    /// a nanosecond, before the page has said whether it shows stages.
+    /// Holds a run that has just been reloaded, until the page selects a server. The first stages of a reload pass
+    /// within a nanosecond, before the page has said whether it shows stages.
     pub fn await_reload_stages(&mut self) {
         let world = self.world();
         if world.remembers_all()

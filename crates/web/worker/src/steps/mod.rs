@@ -4,8 +4,8 @@
 //! run's lines and the [`Journal`], so a scenario, a link and the user's own actions get them in the same way.
 //!
 //! - At most one step is open. It closes when its lines change, or when the displayed time leaves it.
-//! - Finding a step's stages takes a short replay. A run that a script drives, or that plays at a fixed speed, therefore
-//!   passes its steps without them.
+//! - Finding a step's stages takes a short replay. A run that a script drives, or that plays at a fixed speed,
+//!   therefore passes its steps without them.
 //! - The lines of a task are one step from the start, although the run enters each only at its event.
 //! - A request for all rows waits until their outcomes are known.
 

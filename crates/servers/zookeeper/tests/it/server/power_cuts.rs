@@ -130,7 +130,7 @@ fn answered_writes_survive_a_power_cut_at_any_operation_of_the_disk() {
             // A record whose middle is missing looks like damage, and ZooKeeper rejects it too.
             if run.lab.died_of.as_ref().is_some_and(|fatal| fatal.reason.contains("CRC check")) {
                 assert!(has_hole(&fates), "{seed}, {life}: {fates:?}");
-                // The hole must be in data that nobody was promised.
+                // The hole must be in data that was never acknowledged.
                 run.lab.disk = before;
                 run.lab.power_cut(&mut |_| false);
                 run.lab.boot();
