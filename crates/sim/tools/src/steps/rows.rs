@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use phrase::{Phrase, say};
-use sim::activity::LineOutcome;
+use sim::activity::{LineOutcome, Started};
 use sim::base::Tone;
 use sim::scenario::{Action, ClientAction, Fault, Target};
 use sim::view::{RunRow, StepOutcome, StepResult};
@@ -11,7 +11,7 @@ use sim::view::{RunRow, StepOutcome, StepResult};
 use super::outcome::{Found, tone, words};
 use super::title::Title;
 use super::{Step, Steps};
-use crate::timeline::Timeline;
+use crate::timeline::{Past, Timeline};
 
 impl Steps {
     /// Returns the rows of these steps. The first step is preceded by what happens before it.
@@ -90,8 +90,14 @@ impl Steps {
     fn found(&self, timeline: &Timeline, line: u64) -> Option<Found> {
         let world = self.furthest(timeline);
         let recalled = timeline.recalled_outcomes().filter(|_| world.outcome(line).is_none());
+        let outcome = self.outcome(timeline, line)?;
+        let is_tally = matches!(outcome.started, Some(Started::Load(_) | Started::Stream(_)));
+        // A count from before the reload is too low until the replay has got there.
+        if is_tally && recalled.is_some() && timeline.past() == Past::Unchecked {
+            return None;
+        }
         let parts: Vec<_> = recalled.into_iter().chain(world.outcomes()).collect();
-        Some(Found::of(self.outcome(timeline, line)?, &parts, world))
+        Some(Found::of(outcome, &parts, world))
     }
 }
 

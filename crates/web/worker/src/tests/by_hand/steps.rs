@@ -288,6 +288,26 @@ fn reload_keeps_the_steps_and_is_one_with_the_stages_of_its_recovery() {
 }
 
 #[test]
+fn load_has_no_count_until_the_run_before_the_reload_has_replayed() {
+    let mut tab = Tab::by_hand("etcd");
+    tab.type_in("load put key=a rate=50/s count=60");
+    tab.command(Command::Play { speed: Some(Speed { num: 1, den: 1 }) });
+    tab.play(200);
+    let mut tab = Tab::reopened(tab.shelf);
+    tab.look_at(Node(1));
+    let mut outcomes = Vec::new();
+    while tab.session.run().timeline().is_recalling() {
+        tab.play(1);
+        let rows = tab.frame().steps.expect("there is a list").rows;
+        outcomes.extend(rows.into_iter().find(|row| row.step == Some(0)).map(|row| row.outcome));
+    }
+    outcomes.dedup();
+    let outcomes: Vec<_> =
+        outcomes.into_iter().map(|it| it.map(phrase::Phrase::into_english)).collect();
+    assert_eq!(outcomes, [None, Some("60 OK".to_owned())]);
+}
+
+#[test]
 fn load_is_counted_across_a_reload() {
     let mut tab = Tab::by_hand("etcd");
     tab.type_in("load put key=a rate=20/s count=60");
