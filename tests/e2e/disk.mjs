@@ -148,8 +148,8 @@ async function quota(visitor) {
   await shows(page, ".page-file .quota", "quota");
   await shows(page, ".node.leader");
   await play(visitor, "Fill the quota", { Result: () => Promise.all([visitor.says("database space exceeded"), shows(page, ".alarm", "NOSPACE")]) });
-  for (const step of ["1. Compact", "2. Defragment all", "3. Disarm"]) await play(visitor, step);
-  await visitor.says("has no alarm now");
+  for (const step of ["1. Compact", "2. Defragment all"]) await play(visitor, step);
+  await play(visitor, "3. Disarm", { Disarmed: () => visitor.says("has no alarm now") });
   await play(visitor, "Write", { Applied: () => page.locator(".alarm").waitFor({ state: "detached" }) });
 }
 
