@@ -10,7 +10,7 @@ const MB = 1e6;
 const PATIENCE_MS = 600_000;
 const HEAVY_LOAD = "load put key=/k/{0..99999} value=900KB rate=1000/s";
 /** With few keys, nearly all of its files are the WAL, which a restart reads into memory. */
-const ONLY_WAL = "cluster etcd nodes=1 seed=1 auto-compaction=100ms";
+const ONLY_WAL = "cluster etcd nodes=1 seed=1 auto-compaction=1s";
 
 const button = (place, name) => place.getByRole("button", { name, exact: true });
 const notice = ({ page }, hasText) => page.locator(".notice", { hasText });
@@ -94,7 +94,6 @@ const pausesAndReopens = (cluster, load) => async (visitor) => {
   await visitor.page.reload();
   await visitor.ready();
   await answers(visitor, "get /first");
-  console.log(`${cluster}: ${Math.round((await peak(visitor)) / MB)} MB after the reload`);
   check((await visitor.output("get /first")).endsWith("word"), "the first write is there");
 };
 
