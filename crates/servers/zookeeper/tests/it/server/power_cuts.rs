@@ -98,6 +98,7 @@ fn has_hole(fates: &[(Unsynced, bool)]) -> bool {
 
 #[test]
 fn answered_writes_survive_a_power_cut_at_any_operation_of_the_disk() {
+    let mut refused = Vec::new();
     for seed in 0..300 {
         let lab = Lab::with(|config| {
             config.snapshot_count = 12;
@@ -129,6 +130,7 @@ fn answered_writes_survive_a_power_cut_at_any_operation_of_the_disk() {
             run.lab.boot();
             // A record whose middle is missing looks like damage, and ZooKeeper rejects it too.
             if run.lab.died_of.as_ref().is_some_and(|fatal| fatal.reason.contains("CRC check")) {
+                refused.push((seed, life));
                 assert!(has_hole(&fates), "{seed}, {life}: {fates:?}");
                 // The hole must be in data that was never acknowledged.
                 run.lab.disk = before;
@@ -139,4 +141,5 @@ fn answered_writes_survive_a_power_cut_at_any_operation_of_the_disk() {
             run.check((seed, life));
         }
     }
+    assert_eq!(refused, [(83, 1), (297, 1)], "the seeds and lives whose log cannot be read");
 }
