@@ -3,7 +3,8 @@
 const root = document.documentElement;
 const meta = (name) => document.querySelector(`meta[name=${name}]`)?.content;
 
-// Returns the user's saved language, or else the first browser language that the site supports.
+// Returns the language of a frame's address, or the user's saved language, or else the first browser language that the
+// site supports.
 function language() {
   const tags = meta("languages").split(",").map((one) => one.split("=")[0]);
   const wanted = [...navigator.languages];
@@ -12,6 +13,8 @@ function language() {
   } catch {
     // Storage is blocked, so use the browser's languages.
   }
+  const query = new URLSearchParams(location.search);
+  if (query.get("embed") === "1") wanted.unshift(query.get("lang") ?? "");
   const near = (want) => tags.find((tag) => tag === want) ?? tags.find((tag) => tag.split("-")[0] === want.split("-")[0]);
   return wanted.map(near).find(Boolean) ?? root.lang;
 }

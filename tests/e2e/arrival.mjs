@@ -84,13 +84,13 @@ async function changedLinks(visitor, context, address) {
   await visitor.hurry();
   const shared = await visitor.call("link");
   for (const changed of [`${shared}).`, `${shared}。`, shared.replace("=", "%3D"), shared.replace(/(.{40})/, "$1 ")]) {
-    const { page } = await Visitor.arrive(context, address + changed);
-    await page.locator(".run-title", { hasText: "shared run" }).waitFor();
-    await page.close();
+    const guest = await Visitor.arrive(context, address + changed);
+    await guest.reads();
+    await guest.page.close();
   }
   const { page } = visitor;
   await open(page, shared);
-  await visitor.cluster("Shared run");
+  await visitor.reads();
   await page.goBack();
   await visitor.cluster("My cluster");
   await open(page, "#Figure-8/2.");

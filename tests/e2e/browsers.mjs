@@ -183,6 +183,7 @@ const JOURNEYS = {
     await guest.writes();
     await guest.click("Share");
     const other = await arrive(`${await until("the link", () => guest.tab.evaluate(() => document.querySelector(".link-box input")?.value))}).`);
+    await other.click("What if…");
     await other.sees(".run-title", "shared run");
     await other.wander(`${address}nothing`);
     await other.click("Play");

@@ -46,6 +46,7 @@ import { whatIf } from "./what-if.mjs";
 import { workbench } from "./workbench.mjs";
 import { zookeeper } from "./zookeeper.mjs";
 import { arrival } from "./arrival.mjs";
+import { articles } from "./articles.mjs";
 import { building } from "./building.mjs";
 import { browsers } from "./browsers.mjs";
 import { randomUsers } from "./random-user.mjs";
@@ -55,7 +56,7 @@ const GROUPS = {
   browsers, tutorial, stories, randomUsers, arrival, usersWork, editor, course, tryIt, exercises, play, disk, crashTest,
   looks, languages, layouts, manual, sources, live, requests, moments, pictures, panels, storage, workbench, sharing,
   steps, whatIf, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs,
-  overTime, twoLists, large, building, session,
+  overTime, articles, twoLists, large, building, session,
 };
 
 const all = Object.entries(GROUPS).flatMap(([group, cases]) => cases.map((one) => ({ ...one, group })));

@@ -59,7 +59,7 @@ async function fromZooKeeper(visitor) {
 
 async function fromLink(visitor) {
   await visitor.page.evaluate(async () => (location.hash = await window.quorarium.link()));
-  await visitor.cluster("Shared run");
+  await visitor.whatIf();
   await edit(visitor);
 }
 

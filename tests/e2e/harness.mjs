@@ -355,6 +355,17 @@ export class Visitor {
     await this.page.locator(`#${menu}-menu`).getByRole("button", { name, exact: true }).click();
   }
 
+  /** Waits until a link has opened in the reader. */
+  reads() {
+    return this.page.locator(".of-run .worlds").waitFor();
+  }
+
+  /** Takes the run of a link from the reader to the workbench. */
+  async whatIf() {
+    await this.page.getByRole("button", { name: "What if…" }).click();
+    await this.page.locator("[data-layout=workbench]").waitFor();
+  }
+
   /** Waits until the button of the cluster menu shows a text, such as "Unsaved cluster". */
   cluster(text) {
     return this.page.locator("[popovertarget=cluster-menu]").getByText(text).waitFor();

@@ -115,7 +115,7 @@ export const keeping = [
         await name.fill("<b>Zoo");
         await name.press("Enter");
         await isSaved(visitor, "<b>Zoo");
-        await openSession(visitor, "Cluster 1");
+        await openSession(visitor, "My cluster");
         same(await visitor.output("get greeting"), "greeting\nhello", "the first session");
         await visitor.drawer("console");
         same(await visitor.page.locator(".exchange .said").allInnerTexts(), ["OK"], "its console");
@@ -134,7 +134,7 @@ export const keeping = [
         await visitor.output("put greeting hello");
         await visitor.choose("cluster", "etcd, 3 servers");
         await until("a fresh session", async () => (await visitor.run("get greeting")).output === "");
-        const name = (await session(visitor, "Cluster 1")).getByLabel("Cluster name");
+        const name = (await session(visitor, "My cluster")).getByLabel("Cluster name");
         await name.click();
         await page.keyboard.type("My first", { delay: 40 });
         await page.keyboard.press("Enter");
@@ -205,12 +205,12 @@ export const keeping = [
       await chooseByKeys(page, "etcd, 3 servers");
       await chooseByKeys(page, "Manage saved clusters…");
       await page.getByRole("listitem", { name: "Cluster 2", exact: true }).waitFor();
-      const first = await session(visitor, "Cluster 1");
+      const first = await session(visitor, "My cluster");
       await fits(page, `the list of sessions on ${screen}`);
       await accessible(visitor, "the list of sessions");
       await first.getByRole("button", { name: "Delete" }).focus();
       await page.keyboard.press("Enter");
-      await page.getByText("Delete “Cluster 1”").waitFor();
+      await page.getByText("Delete “My cluster”").waitFor();
       await picture(visitor, screen, "sessions");
       await accessible(visitor, "before a session is deleted");
       await page.keyboard.press("Enter");
@@ -262,7 +262,7 @@ export const keeping = [
           await guest.call("flushed");
           await guest.reload();
           same(await guest.output("get greeting"), "greeting\nagain", "it is stored now");
-          await openSession(guest, "Cluster 1");
+          await openSession(guest, "My cluster");
           same(await guest.output("get mine"), "mine\nhere", "beside the guest's own");
           same(guest.noise, [], "errors in the browser's console");
         });

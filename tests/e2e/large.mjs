@@ -133,19 +133,19 @@ async function tooLarge(visitor, context) {
   await picture(visitor, "laptop", "too-large");
   await button(notice(visitor, "too large"), "Saved clusters").click();
   await page.locator(".sessions-card").waitFor();
-  const file = await download(visitor, button(await session(visitor, "Cluster 1"), "Save to a file"));
+  const file = await download(visitor, button(await session(visitor, "My cluster"), "Save to a file"));
   check((await stat(file)).size > 610_000, "the file has every page");
   await button(page, "New cluster…").click();
   await page.locator(".fresh-card .strong").click();
   await page.locator(".fresh-card").waitFor({ state: "detached" });
   await visitor.hurry();
-  await button(await session(visitor, "Cluster 1"), "Open").click();
+  await button(await session(visitor, "My cluster"), "Open").click();
   await page.getByText("the most that this page can open").waitFor();
   await page.locator(".sessions-card").waitFor({ state: "detached" });
   same(await visitor.output("put still here"), "OK", "the open cluster");
-  await button(await session(visitor, "Cluster 1"), "Delete").click();
+  await button(await session(visitor, "My cluster"), "Delete").click();
   await button(page, "Delete permanently").click();
-  await page.getByRole("listitem", { name: "Cluster 1" }).waitFor({ state: "detached", timeout: PATIENCE_MS });
+  await page.getByRole("listitem", { name: "My cluster" }).waitFor({ state: "detached", timeout: PATIENCE_MS });
 }
 
 /** The browser allows 260 MB, as on a small phone, so memory ends before any limit of ours. */
@@ -161,9 +161,9 @@ async function outOfMemory({ address }) {
     check(!(await dialog.innerText()).includes("bug"), "it is not called a bug");
     await button(dialog, "Saved clusters").click();
     await page.locator(".sessions-card").waitFor();
-    await button(await session(visitor, "Cluster 1"), "Delete").click();
+    await button(await session(visitor, "My cluster"), "Delete").click();
     await button(page, "Delete permanently").click();
-    await page.getByRole("listitem", { name: "Cluster 1" }).waitFor({ state: "detached" });
+    await page.getByRole("listitem", { name: "My cluster" }).waitFor({ state: "detached" });
   } finally {
     await browser.close();
   }

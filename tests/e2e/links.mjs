@@ -35,12 +35,13 @@ async function opensWithoutNotice(address, visitor, context) {
   const { link } = await shared(visitor);
   await context.addInitScript(recordNotices);
   for (const from of [link, "#figure-8/2", "#course"]) {
-    const { page } = await Visitor.arrive(context, address + from);
+    const guest = await Visitor.arrive(context, address + from);
+    const { page } = guest;
     if (from !== link) {
       await page.locator(from === "#course" ? "[data-layout=gallery]" : "[data-arrived=true]").waitFor();
       await page.evaluate((hash) => (location.hash = hash), link);
     }
-    await page.locator(".run-title", { hasText: "shared run" }).waitFor();
+    await guest.reads();
     same(await page.evaluate(() => [...window.notices]), [], `the notices, from ${from.slice(0, 12)}`);
     await page.close();
   }
@@ -48,7 +49,7 @@ async function opensWithoutNotice(address, visitor, context) {
 
 export const links = [
   {
-    claim: "a link opens with its title, and no notice appears before it",
+    claim: "a link opens in the reader, and no notice appears before it",
     test: (place) => visit(place, (visitor, context) => opensWithoutNotice(place.address, visitor, context)),
   },
   {
@@ -58,7 +59,7 @@ export const links = [
       visit(place, async (visitor) => {
         const { link, event, fingerprint } = await shared(visitor);
         await opened(place.address, link, async (guest) => {
-          await guest.page.locator(".run-title", { hasText: "shared run" }).waitFor();
+          await guest.reads();
           const state = await guest.state();
           same([state.event, state.playing], [event, false], "paused at the moment");
           same(await guest.call("fingerprint"), fingerprint, "the fingerprint");
@@ -79,7 +80,7 @@ export const links = [
         await visitor.reload();
         const { link, event, fingerprint } = await shared(visitor);
         await opened(place.address, link, async (guest) => {
-          await guest.page.locator(".run-title", { hasText: "shared run" }).waitFor();
+          await guest.reads();
           same((await guest.state()).event, event, "the moment");
           same(await guest.call("fingerprint"), fingerprint, "the fingerprint after a reload");
         });
@@ -94,7 +95,7 @@ export const links = [
         await visitor.call("flushed");
         await visitor.page.close();
         const guest = await Visitor.arrive(context, place.address + link);
-        await guest.page.locator(".run-title", { hasText: "shared run" }).waitFor();
+        await guest.reads();
         await guest.output("put mine changed");
         await guest.page.close();
         const again = await Visitor.arrive(context, place.address);

@@ -10,6 +10,7 @@
 import { delayWorkers } from "./delays.mjs";
 import { Dice, Visitor, check, inWindow, moment, same, until } from "./harness.mjs";
 import { session } from "./keeping.mjs";
+import { inWorkbench } from "./starts.mjs";
 
 const USERS = Number(process.env.USERS ?? 4);
 const CAREFUL_ROUNDS = 5;
@@ -116,7 +117,7 @@ async function goHome(visitor) {
   await page.keyboard.press("Escape");
   if (await page.locator("html:not([lang=en])").count()) await page.locator(".end > .language").click();
   // The user may have made other clusters.
-  const open = (await session(visitor, "Cluster 1")).getByRole("button", { name: "Open" });
+  const open = (await session(visitor, "My cluster")).getByRole("button", { name: "Open" });
   await ((await open.isEnabled()) ? open.click() : page.keyboard.press("Escape"));
   await page.locator(".sessions-card").waitFor({ state: "detached" });
 }
@@ -202,7 +203,7 @@ async function editAndShare(visitor, dice, address) {
   const told = (await retell(visitor)).filter((line) => !line.endsWith(": left out"));
   const link = await visitor.call("link");
   await inWindow(async (context) => {
-    const retold = await retell(await Visitor.arrive(context, address + link));
+    const retold = await retell(await Visitor.arrive(context, address + inWorkbench(link)));
     for (const [at, line] of [...told, undefined].entries()) same(retold[at], line, `line ${at} of the link ${link}`);
   });
 }

@@ -230,7 +230,7 @@ async function opens({ address }, { release, file, sessions }) {
       await openSession(visitor, `Cluster ${at + 1}`);
       await isWhole(visitor, stored);
     }
-    await session(visitor, "Cluster 1");
+    await session(visitor, "My cluster");
     same(await visitor.page.locator(".sessions-card li").count(), sessions.length, "sessions in the list");
     same(visitor.noise, [], "errors in the browser's console");
   });
@@ -266,6 +266,8 @@ async function editsOpen({ address }, commit) {
       await shows(".left-out", "Write pet=cat");
       same((await page.locator(".step-text").allTextContents()).slice(0, steps.length), steps, "the steps");
     };
+    await shows(".say h2", "Who has dog?");
+    await visitor.whatIf();
     await hasEdits();
     const bytes = [...(await read("edited-run.bin"))];
     await page.evaluate((bytes) => window.quorarium.load(new Blob([Uint8Array.from(bytes)])), bytes);
@@ -363,6 +365,7 @@ async function editedExampleOpens({ address }) {
   const { link, rows } = JSON.parse(await readFile(join(FOLDER, EDITED_EXAMPLE.linkAndRows)));
   await inWindow(async (context) => {
     const visitor = await Visitor.arrive(context, address + link);
+    await visitor.whatIf();
     // This link has no caption, so its title is the scenario's first comment.
     await hasEditedExample(visitor, "Three servers", rows);
     await visitor.press("Put back");
@@ -380,26 +383,12 @@ async function editedExampleOpens({ address }) {
   });
 }
 
-/** Runs in the page. Notes each kind of element that calls the run shared, even if it lasts for only one frame. */
-function noteIntroductions() {
-  window.introductions = new Set();
-  const look = () => {
-    for (const selector of [".run-title", ".notice"]) {
-      const texts = [...document.querySelectorAll(selector)].map(({ textContent }) => textContent);
-      if (texts.some((text) => text.includes("shared run"))) window.introductions.add(selector);
-    }
-  };
-  new MutationObserver(look).observe(document, { subtree: true, childList: true, characterData: true });
-}
-
-/** Opens a link, and checks that only `introduction` calls the run shared: either the title or the notice. */
-function withSharedRun(link, introduction, test) {
+/** Opens a link in the reader. */
+function withSharedRun(link, test) {
   return inWindow(async (context) => {
-    await context.addInitScript(noteIntroductions);
     const visitor = await Visitor.arrive(context, link);
-    await visitor.page.locator(introduction, { hasText: "shared run" }).waitFor();
+    await visitor.reads();
     await test(visitor);
-    same(await visitor.page.evaluate(() => [...window.introductions]), [introduction], "what calls the run shared");
     same(visitor.noise, [], "errors in the browser's console");
   });
 }
@@ -414,7 +403,7 @@ async function linksReplay({ address }, { release, count, exitCode = 0 }) {
   const { links, fingerprints } = JSON.parse(await readFile(join(FOLDER, release, "expected.json")));
   same(Object.keys(links).length, count, `the links of ${release}`);
   for (const name of Object.keys(links)) {
-    await withSharedRun(address + links[name], ".run-title", async (visitor) => {
+    await withSharedRun(address + links[name], async (visitor) => {
       const released = fingerprints[`link of ${name}`];
       const expected = await corrected(released);
       // The link opens at the start of the run. The CLI knows how many events the run has.
@@ -503,24 +492,25 @@ async function attemptsOpen({ address }, { file }) {
 
 async function screensOpen({ address }, { file }) {
   const { panels, crash_test, cell } = JSON.parse(await readFile(join(FOLDER, file)));
-  const shows = (link, introduction, find) =>
-    withSharedRun(address + link, introduction, async ({ page }) => (await find(page)).waitFor({ timeout: 120_000 }));
+  const shows = (link, find) =>
+    withSharedRun(address + link, async ({ page }) => (await find(page)).waitFor({ timeout: 120_000 }));
   for (const [name, link] of Object.entries(panels)) {
-    const body = `.server-body[data-tab=${name.toLowerCase().replace("logs", "servers")}]`;
-    await shows(link, ".run-title", (page) => page.locator(`${body} > :is(.opened-box, .storage-frame, .comparison)`));
+    const panel = `.worlds[data-panel=${name.toLowerCase().replace("logs", "servers")}]`;
+    await shows(link, (page) => page.locator(`${panel} :is(.opened-box, .storage-frame, .comparison)`));
   }
-  // A crash test has no list of steps, and so no title.
   const grid = (page) => page.locator(".crash-test[data-done=true]", { hasText: "put pet cat" });
-  await shows(crash_test, ".notice", grid);
-  await shows(cell.link, ".notice", async (page) => {
+  await shows(crash_test, grid);
+  await shows(cell.link, async (page) => {
     await page.getByRole("button", { name: /^Show all \d+ rows/ }).click();
     return page.locator(".crash-test tbody td button").nth(cell.number).and(page.locator("[aria-pressed=true]"));
   });
 }
 
 async function detailOpens(context, address, { name, server, path, offset, form, link }) {
-  const { page, noise } = await Visitor.arrive(context, address + link);
-  await page.locator(".run-title", { hasText: "shared run" }).waitFor();
+  const visitor = await Visitor.arrive(context, address + link);
+  const { page, noise } = visitor;
+  await page.locator(`.worlds .server[aria-label=${server}] .opened-box`).waitFor();
+  await visitor.whatIf();
   const steps = page.locator(".server-head :is(.who, .crumb)");
   await steps.nth(path.length).waitFor();
   same(await steps.allTextContents(), [`Inside ${server}`, ...path.map(today)], name);

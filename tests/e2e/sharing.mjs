@@ -100,11 +100,10 @@ export const sharing = [
         await page.keyboard.type("# Another one\n");
         await press(page.getByRole("button", { name: "Run", exact: true }));
         await page.getByRole("heading", { name: "Another one", level: 1 }).waitFor();
-        // Before step 6, a step forward would stop at a question.
         await press(page.locator(".way li:nth-child(6) button"));
         await page.locator("main:has([data-arrived=true]) .way li:nth-child(6) [aria-current]").waitFor();
         await press(page.getByRole("button", { name: "Open in workbench" }));
-        await page.locator(".told", { hasText: "Another one" }).waitFor();
+        await page.locator(".run-title", { hasText: "Another one" }).waitFor();
         for (const key of [".", "]"]) {
           const before = (await visitor.state()).event;
           await page.keyboard.press(key);
@@ -124,7 +123,7 @@ export const sharing = [
           const guest = await Visitor.arrive(context, address);
           await until("the same moment", async () => (await guest.state()).event === event);
           same(await guest.call("fingerprint"), fingerprint, "the fingerprint");
-          await guest.page.locator(".told", { hasText: "Another one" }).waitFor();
+          await guest.page.locator("h1", { hasText: "Another one" }).waitFor();
         });
       }),
   },
@@ -147,9 +146,10 @@ export const sharing = [
         await inWindow(async (context) => {
           const framed = await Visitor.arrive(context, source);
           await until("the moment", async () => (await framed.state()).event === event);
-          same(await framed.page.locator(".server, .console, .log").count(), 0, "panels beside the run");
-          await framed.page.locator(".play-stages [aria-current]").first().waitFor();
-          await framed.page.locator("#server-n1").click();
+          await framed.page.locator(".worlds .inside").waitFor();
+          same(await framed.page.locator(".play-client, .console, .log").count(), 0, "controls beside the run");
+          await framed.page.locator(".way [aria-current]").waitFor();
+          await framed.page.locator(".server-tabs [data-name=n1]").click();
           const kept = await framed.page.evaluate(async () => [(await indexedDB.databases()).length, localStorage.length]);
           same(kept, [0, 0], "databases and entries that it stored");
           const whole = await framed.page.locator("a.brand").getAttribute("href");

@@ -97,7 +97,7 @@ async function forecasts(visitor) {
 async function figures(visitor, screen) {
   const { page } = visitor;
   await story(visitor, "figure-7", "20ms");
-  await reads(page, ".told", "Voters compare the last terms first");
+  await reads(page, ".run-title", "Figure 7");
   const paper = ["111445566", "1114", "11144556666", "111445566677", "1114444", "11122233333", "1114455666"];
   await until("the logs in Compare servers", async () => (await page.evaluate(comparedTerms)).join() === paper.join());
   await looked(visitor, screen, "figure-7");
@@ -170,7 +170,8 @@ export const sources = [
         await changed(() => page.getByLabel("What to look at").fill("n2 & n3"));
         await changed(() => page.getByLabel("Play from the beginning").check());
         const other = await Visitor.arrive(context, await link());
-        await reads(other.page, ".sender", "<i>选举</i> n2 & n3");
+        await reads(other.page, "h1", "<i>选举</i>");
+        await reads(other.page, ".say", "n2 & n3");
         const { playing, virtual_ns: now } = await other.state();
         check(playing && now < 30_000_000_000n, `it plays from the beginning: ${playing}, ${now}`);
         await picture(other, "desktop-light", "sender");

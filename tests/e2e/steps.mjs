@@ -4,7 +4,7 @@ import { Visitor, inWindow, same, until } from "./harness.mjs";
 import { accessible, illegible, picture } from "./looks.mjs";
 import { press } from "./play.mjs";
 import { visit } from "./session.mjs";
-import { PAUSED_ETCD } from "./starts.mjs";
+import { PAUSED_ETCD, inWorkbench } from "./starts.mjs";
 
 const SCREENS = { laptop: { width: 1280, height: 720 }, phone: { width: 390, height: 844 } };
 const ROWS = [
@@ -63,6 +63,15 @@ function offScreen() {
 
 async function read(reader, screen, seen) {
   const { page } = reader;
+  await page.locator(".say h2", { hasText: seen[3] }).waitFor();
+  await page.locator(".server-tabs [data-name=n2][aria-pressed=true]").waitFor();
+  await picture(reader, screen, "steps-reader");
+  for (const name of ["Back", "Next"]) {
+    const before = await page.locator(".say h2").textContent();
+    await page.getByRole("button", { name, exact: true }).click();
+    await until("another sentence", async () => (await page.locator(".say h2").textContent()) !== before);
+  }
+  await reader.whatIf();
   await until("the sender's stage", async () => `${await shown(page)}` === `${seen}`, 20_000).catch(() => {});
   same(await shown(page), seen, "what the link opens at");
   await picture(reader, screen, "steps");
@@ -127,7 +136,7 @@ async function sharedPartition(sender, address) {
   const lines = ["2s put a 1", "3s put a 2", "4s isolate n3", "5s put a 3", "6s get a"];
   await sender.call("load", ["cluster etcd nodes=3 seed=5", ...lines].join("\n"));
   await sender.call("seek", (await sender.call("steps")).at(-1).event);
-  const link = address + (await sender.call("link"));
+  const link = address + inWorkbench(await sender.call("link"));
   const readList = async (context) => {
     const { page } = await Visitor.arrive(context, link);
     await page.locator(".play-cluster:has(.wall) .step-rows .open").waitFor();

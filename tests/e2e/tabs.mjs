@@ -50,7 +50,7 @@ export const tabs = [
         await second.page.close();
         await openSession(first, "Cluster 2");
         same(await first.output("get greeting"), "greeting\nsecond", "the session of the tab that was closed");
-        const other = await session(first, "Cluster 1");
+        const other = await session(first, "My cluster");
         same(await other.getByRole("button", { name: "Open" }).count(), 1, "nobody has the first one now");
       }),
   },

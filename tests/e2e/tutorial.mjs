@@ -34,7 +34,7 @@ export async function closeBox(page) {
 }
 
 /** The buttons that start no action in the cluster. */
-const WITHOUT_STAGES = ["Test every crash point", "Close", "Share", "Edit"];
+const WITHOUT_STAGES = ["Test every crash point", "Close", "Share", "What if…", "Edit"];
 
 /** Goes to the last step with this name. */
 export async function openLastStep(visitor, name) {
@@ -85,7 +85,7 @@ const ACTIONS = [
     const link = await visitor.page.getByLabel("Link", { exact: true }).inputValue();
     const other = await Visitor.arrive(visitor.page.context(), link);
     visitor.page = other.page;
-    await button(other.page, "Play").waitFor();
+    await button(other.page, "What if…").waitFor();
     same(other.noise, [], "errors in the new tab");
   }],
   [/"(.+?)"/g, ({ page }, text) => shows(page, text)],

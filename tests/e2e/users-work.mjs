@@ -27,6 +27,7 @@ async function writeBoth(visitor) {
 async function openLink(visitor) {
   const { link } = await writeBoth(visitor);
   await open(visitor.page, link);
+  await visitor.whatIf();
   await visitor.cluster("Shared run");
   await visitor.page.locator(".undo:enabled").waitFor();
 }
@@ -278,7 +279,7 @@ async function longUndo(visitor) {
   await button(page, "Cancel").click();
   await page.getByRole("progressbar").waitFor({ state: "detached" });
   await open(page, link);
-  await visitor.cluster("Shared run");
+  await page.locator("[data-layout=story]").waitFor();
   await button(page, "Cancel").click();
   await notice(page, "the replay was cancelled").waitFor();
   await isSaved(page);

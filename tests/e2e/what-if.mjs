@@ -24,8 +24,8 @@ async function share(visitor) {
   for (const name of ["Crash", "Restart n2", "Read"]) await press(visitor, name);
   await row(page, "Restart n2").click();
   await visitor.stage("Replay WAL");
-  await visitor.press("Edit");
-  await page.getByLabel("Add a note").fill(NOTE);
+  await visitor.press("Add a note");
+  await page.getByLabel("Text of the note").fill(NOTE);
   await visitor.press("Done");
   await shows(page, ".step-note", NOTE);
   await fromTopBar(visitor, "Share");
@@ -38,6 +38,8 @@ async function share(visitor) {
 
 async function crashEarlier(reader, screen) {
   const { page } = reader;
+  await shows(page, ".say h2", NOTE);
+  await reader.whatIf();
   await shows(page, ".step-note", NOTE);
   await shows(page, ".run-title", TITLE);
   await picture(reader, screen, "what-if-shared");
@@ -77,6 +79,8 @@ async function largeCluster(visitor, screen) {
   await page.locator(".whole-cluster #server-n3").click();
   await fromTopBar(visitor, "Share");
   const reader = await Visitor.arrive(page.context(), await page.locator(".link-box input").inputValue());
+  await reader.page.locator(".worlds #server-n3").waitFor();
+  await reader.whatIf();
   await reader.page.locator(".whole-cluster #server-n3[aria-selected=true]").waitFor();
   await accessible(reader, "the large cluster");
 }
@@ -92,7 +96,7 @@ async function byKeyboard(visitor) {
   await page.locator(".run-steps .edit:focus").waitFor();
   await shows(page, ".step-text", "Write pet=owl");
   await page.keyboard.press("Enter");
-  await page.getByLabel("Add a note").press("Escape");
+  await page.getByLabel("Command of the step").press("Escape");
   await page.locator(".run-steps .edit:focus").waitFor();
 }
 
@@ -114,6 +118,7 @@ async function sharesOriginalOnRequest(visitor) {
     const scenario = spawnSync(CLI, ["open", link], { encoding: "utf8" }).stdout;
     same([scenario.includes("cat"), scenario.includes("COMMENTED")], [true, hasOriginal], "the link's lines");
     const reader = await Visitor.arrive(page.context(), link);
+    await reader.whatIf();
     await shows(reader.page, ".step-text", "cat");
     same(await reader.page.locator(".left-out").count(), Number(hasOriginal), "rows that are left out");
   }
@@ -128,9 +133,9 @@ async function sharesOriginalOnRequest(visitor) {
 async function unfinishedNote(visitor) {
   const { page } = visitor;
   await page.goto(await share(visitor));
-  await visitor.cluster("Shared run");
-  await visitor.press("Edit");
-  await page.getByLabel("Add a note").fill("mine");
+  await visitor.whatIf();
+  await visitor.press("Edit the note");
+  await page.getByLabel("Text of the note").fill("mine");
   await shows(page, ".run-title", "Your copy, saved.");
   await until("no question", async () => !(await asks(page)));
   await page.reload();
@@ -167,7 +172,7 @@ export const whatIf = [
       test: inWorkbench((visitor) => laterRows(visitor, screen), { viewport }),
     },
     {
-      claim: `what if: a reader moves a crash in four clicks, and keeps the copy (${screen})`,
+      claim: `what if: a reader moves a crash in five clicks, and keeps the copy (${screen})`,
       journey: screen === "laptop",
       test: fromLink(async (sender) => {
         const link = await share(sender);

@@ -57,7 +57,7 @@ export const zookeeper = [
         const [link, fingerprint] = [await visitor.call("link"), await visitor.call("fingerprint")];
         await inWindow(async (context) => {
           const guest = await Visitor.arrive(context, place.address + link);
-          await guest.page.locator(".run-title", { hasText: "shared run" }).waitFor();
+          await guest.reads();
           same(await guest.call("fingerprint"), fingerprint, "the fingerprint behind the link");
           same(await guest.output("get /lock"), "me", "behind the link");
           same(guest.noise, [], "errors in the browser's console");

@@ -36,6 +36,8 @@ pub(crate) struct Report {
     more_purges: u64,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<FirstWarning>,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    title: String,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     remarks: Vec<RemarkRow>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -165,6 +167,7 @@ impl Report {
             purges: transcript.purges().listed.iter().map(PurgeRow::of).collect(),
             more_purges: transcript.purges().more,
             warnings: entries().filter_map(FirstWarning::of).collect(),
+            title: scenario.title().unwrap_or_default().to_owned(),
             remarks: remarks(scenario, world, until_ns).filter_map(RemarkRow::of).collect(),
             unreached: None,
             expects: world.judgements().iter().map(Expect::of).collect(),

@@ -49,17 +49,16 @@ pub(super) fn is_scenario(code: &str) -> bool {
 /// Returns the URL fragment that plays a scenario from its start.
 pub(super) fn link(scenario: &str) -> Result<String, Failure> {
     let (version, event, no_fingerprint) = (1, 0, 0);
-    let title = scenario.lines().next().and_then(|line| line.strip_prefix("# "));
     let mut content = vec![version];
     push_text(&mut content, concat!("quorarium/", env!("CARGO_PKG_VERSION")));
     push_text(&mut content, scenario);
     content.extend([event, no_fingerprint]);
-    push_text(&mut content, &format!("title {}\nplays", title.unwrap_or_default()));
+    push_text(&mut content, "plays");
     let mut deflater = DeflateEncoder::new(Vec::new(), Compression::best());
     deflater.write_all(&content)?;
     let mut bytes = deflater.finish()?;
     bytes.extend(Crc::<u32>::new(&CRC_32_ISCSI).checksum(&bytes).to_le_bytes());
-    Ok(format!("#s1={}", URL_SAFE_NO_PAD.encode(bytes)))
+    Ok(format!("#s1={}&workbench", URL_SAFE_NO_PAD.encode(bytes)))
 }
 
 /// Appends a string in postcard's format: its length as a varint, then its bytes.

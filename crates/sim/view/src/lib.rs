@@ -22,6 +22,7 @@ mod extents;
 mod external;
 mod history;
 mod logs;
+mod notes;
 mod outcome;
 mod over_time;
 mod pages;
@@ -72,6 +73,7 @@ pub use history::{
     Lifeline, WatchCursor,
 };
 pub use logs::{Content, LogView};
+pub use notes::{Heading, Look, Note, NoteText, one_line};
 pub use outcome::{StepOutcome, StepResult};
 pub use over_time::{CurvesView, Dashed, DashedView, Effect, OverTimeView, SteadyLoad};
 pub use pages::{
@@ -96,7 +98,7 @@ pub use storage::{
     Quota, Revisions, Stage, StateView, StorageChange, StorageView, Tile, TileState, Transfer,
     TreeSample, Trees,
 };
-pub use story::{GuessView, HighlightView, NarrationView, Staging, TryView};
+pub use story::{HighlightView, NarrationView, Staging, TryView};
 pub use task::{Task, TaskOptions};
 pub use trail::{Ending, Trail, TrailKind, TrailStep};
 pub use turns::{LoopView, MemberView, ProgressView, TurnView};

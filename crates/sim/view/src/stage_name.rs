@@ -1,6 +1,6 @@
 //! Identifies a stage, whatever its words are.
 //!
-//! Saved edits and links store a variant's identifier, so keep that when the words change. 0.9.0 stored its English words,
+//! Scenarios, saved edits and links store a variant's identifier, so keep that when the words change. 0.9.0 stored its English words,
 //! which have the same letters.
 
 use std::fmt;
@@ -140,6 +140,23 @@ impl StageName {
     /// Returns its one to four words.
     pub fn words(self) -> Text {
         TABLE[self as usize].2
+    }
+
+    /// Returns its word in a scenario, such as `index-compacted`.
+    pub fn word(self) -> String {
+        let mut word = String::new();
+        for letter in TABLE[self as usize].1.chars() {
+            if letter.is_ascii_uppercase() && !word.is_empty() {
+                word.push('-');
+            }
+            word.push(letter.to_ascii_lowercase());
+        }
+        word
+    }
+
+    /// Lists all stages.
+    pub fn all() -> impl Iterator<Item = StageName> {
+        TABLE.iter().map(|(name, ..)| *name)
     }
 
     /// No run has the stage `Unknown`, so a fault that names another release's stage keeps its delay.

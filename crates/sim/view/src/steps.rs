@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::Tone;
 use crate::timeline::BranchId;
-use crate::{Comparison, StepsForm};
+use crate::{Comparison, Note, StepsForm};
 
 /// A step, something that the cluster does unasked after one, or a changed setting.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -23,7 +23,7 @@ pub struct RunRow {
     /// The event of the consequence or of the step's first line, if that is known.
     pub event: Option<u64>,
     /// What the user or a link's author has written about the step.
-    pub note: Option<String>,
+    pub notes: Vec<Note>,
     /// Why the consequence happens, as a sentence.
     pub reason: Option<Phrase>,
     /// The outcome or the setting in the original run, if it differs. Different outcomes can have the same words.
@@ -37,9 +37,6 @@ pub struct RunRow {
 }
 
 impl RunRow {
-    /// The most characters in a note.
-    pub const NOTE_MAX: usize = 280;
-
     /// Whether the row shows a changed setting.
     pub fn is_setting(&self) -> bool {
         self.step.is_none() && self.was.is_some()
@@ -63,12 +60,10 @@ pub struct StepsView {
     pub has_next: bool,
     /// The branch that has these steps. Each change starts another.
     pub branch: BranchId,
-    /// The title that a link's author has given the run.
-    pub title: String,
-    /// That author's note about the whole run.
-    pub summary: String,
     /// Whether the run can replay from its start, as a change requires.
     pub can_change: bool,
+    /// Whether steps can get notes. A story has its own.
+    pub can_note: bool,
     /// Set if the run is an edit of another run.
     pub comparison: Option<Comparison>,
     /// The branch with that original, or else with the newest edit of this run.

@@ -15,6 +15,8 @@ pub struct NarrationView {
     pub text: String,
     /// The step number, from 1, or 0 for the story's introduction.
     pub number: u32,
+    /// Whether the displayed time is after that step, and before the next.
+    pub is_between: bool,
     /// The number of steps. The story ends at the last step.
     pub of: u32,
     /// The text that was shown on the way to this step.
@@ -31,14 +33,12 @@ pub struct NarrationView {
     pub message: Option<u64>,
     /// For each step so far, the word that it introduced and its sentence.
     pub words: Vec<Option<(String, String)>>,
-    /// The choices for the step's question, until the user has answered.
+    /// The choices for the step's question.
     pub answers: Vec<String>,
     /// Why each choice is right or wrong. Empty if the story does not say.
     pub reasons: Vec<String>,
     /// The position of the right answer, if the question has one.
     pub right: Option<usize>,
-    /// The result of the previous step's question.
-    pub guess: Option<GuessView>,
     /// What the reader can try in the workbench after this step.
     pub task: Option<TryView>,
     /// In a run with an injected bug: the step from which the story without the bug goes on differently.
@@ -63,6 +63,8 @@ pub struct Staging {
     pub stage: Option<Stage>,
     /// The log record that is opened: the number of its file, and the offset of one of its bytes.
     pub record: Option<(u64, u64)>,
+    /// The first and the last time on the axis of *Over time*, if that is not the whole run.
+    pub zoom: Option<(u64, u64)>,
     /// The key whose value the servers show.
     pub follow: Option<String>,
     /// The parts of the pictures that are not drawn until a step introduces their word.
@@ -96,13 +98,4 @@ pub struct HighlightView {
     pub holders: Vec<Node>,
     /// The first key that the step waits for.
     pub key: Option<String>,
-}
-
-/// The user's prediction and the correct answer.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct GuessView {
-    /// The user's answer.
-    pub said: String,
-    /// The correct answer.
-    pub right: String,
 }

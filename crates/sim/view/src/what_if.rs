@@ -42,6 +42,8 @@ pub enum StepsForm {
     Insert(usize),
     /// Changes one of these settings. A value is empty if the `cluster` line omits it.
     Settings(Vec<(String, String)>),
+    /// Edits a note: its step, and its position among that step's notes.
+    Note(usize, usize),
 }
 
 /// What can be changed about one step.

@@ -32,7 +32,7 @@ pub(crate) fn App(props: &Props) -> Html {
         let mut page = Page::first(
             &browser::address(),
             browser::is_embedded(),
-            browser::stored_theme(),
+            browser::first_theme(),
             draft::stored(),
         );
         page.selected_before_reload = browser::stored_server();
@@ -61,6 +61,7 @@ pub(crate) fn App(props: &Props) -> Html {
     browser::use_clipboard(&page, &actions);
     time::use_pause_at_violation(&page, &actions);
     story::use_progress(&page, &actions);
+    story::use_frame_link(&page, &actions);
     crate::actions::attempts::use_kept_attempt(&page, &actions);
     use_selection(&page, &actions);
     use_drop(actions.reader());

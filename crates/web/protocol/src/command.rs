@@ -57,19 +57,12 @@ pub enum Command {
         /// The ratio of virtual time to real time.
         speed: Option<Speed>,
     },
-    /// Plays to the story's next stop, fast-forwarding through idle periods.
-    PlayToStop,
-    /// Goes to a stop of the story, which is a note or a question, and pauses there.
+    /// Goes to a note or a question of the story or of the steps, and pauses there.
     GoToStop {
         /// Counted from 1.
         number: u32,
         /// Whether to play from the previous stop, within five seconds, instead of jumping.
         is_animated: bool,
-    },
-    /// Answers the story's current question and resumes the run.
-    Predict {
-        /// The answer's index, or `None` if the user skips the question.
-        answer: Option<usize>,
     },
     /// Pauses the run.
     Pause,
@@ -121,6 +114,8 @@ pub enum Move {
     Previous,
     /// Forward by one stage, also into the next step.
     Next,
+    /// To a note: its step, and its position among that step's notes.
+    Note(usize, usize),
 }
 
 /// What frames should contain.
@@ -132,6 +127,8 @@ pub struct Selection {
     pub over_time: Option<sim_view::Dashed>,
     /// Whether the user's actions have stages.
     pub has_stages: bool,
+    /// Whether the pictures must not show what comes after the displayed time.
+    pub hides_future: bool,
     /// Whether a person plays, and no script. The speed is then *Auto* by default, and waits for a timer pass quickly.
     pub is_by_hand: bool,
 }

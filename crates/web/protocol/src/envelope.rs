@@ -65,10 +65,10 @@ impl Command {
     /// Whether the command acts on the open run, or shows another point in its time.
     pub fn moves_run(&self) -> bool {
         use Command::{Ask, Go, GoToStop, Newest, NextMark, NextTurn};
-        use Command::{Play, PlayToStop, Predict, RunToEnd, SeekTime};
+        use Command::{Play, RunToEnd, SeekTime};
         use Request::{Branch, Find, RunEvents, Seek};
         self.acts()
-            || matches!(self, Play { .. } | PlayToStop | Predict { .. } | RunToEnd | Go(_))
+            || matches!(self, Play { .. } | RunToEnd | Go(_))
             || matches!(self, GoToStop { .. } | SeekTime { .. } | NextMark | NextTurn(_) | Newest)
             || matches!(self, Ask(_, RunEvents(_) | Seek(_) | Find(_) | Branch(..)))
     }

@@ -68,6 +68,10 @@ pub struct Frame<View> {
     pub action: sim_view::ActionView,
     /// The list of steps, if the layout has one.
     pub steps: Option<sim_view::StepsView>,
+    /// The run's title and summary.
+    pub heading: sim_view::Heading,
+    /// The notes on its steps, if it has any, as the stops of a story.
+    pub notes: Option<sim_view::NarrationView>,
     /// The open crash test. The servers in `view` then belong to its selected cell.
     pub crash_test: Option<Box<sim_view::CrashTestView>>,
     /// Everything that panels draw.
@@ -104,6 +108,8 @@ mod tests {
             playback: Playback::default(),
             action: sim_view::ActionView::default(),
             steps: None,
+            heading: sim_view::Heading::default(),
+            notes: None,
             crash_test: None,
             view: vec![1_u64, u64::MAX],
         };

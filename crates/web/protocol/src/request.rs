@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use sim_view::timeline::BranchId;
-use sim_view::{Node, Task, TaskOptions};
+use sim_view::{Heading, Look, Node, NoteText, Task, TaskOptions};
 
 use crate::{Caption, SessionId, Source};
 
@@ -39,6 +39,8 @@ pub enum Request {
     Task(Task, TaskOptions),
     /// Edits the steps that the user saw in a branch. A change is answered when the run has replayed.
     EditSteps(BranchId, StepsAct),
+    /// Sets the run's title and summary.
+    Title(Heading),
     /// Applies an operation to a branch.
     Branch(BranchId, BranchAct),
     /// Replaces the attempt at the open challenge.
@@ -140,8 +142,14 @@ pub enum StepsAct {
     OpenSettings,
     /// Closes the form.
     Close,
-    /// Sets the note of a step.
-    Note(usize, String),
+    /// Pauses, adds an empty note to a step, and opens its form. The note is at the displayed moment, if the step has it.
+    AddNote(usize, Look),
+    /// Goes to a note, as for [`Move::Note`](crate::Move::Note), and opens its form.
+    OpenNote(usize, usize),
+    /// Sets the text of the open form's note. A note without a text ends with its form.
+    Note(NoteText),
+    /// Moves that note to the displayed moment.
+    MoveNote(Look),
     /// Replays the run with a change, as another branch.
     Change(sim_view::StepChange),
     /// Shows the current step in the run's [counterpart](sim_view::StepsView::counterpart).

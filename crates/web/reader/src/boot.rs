@@ -243,5 +243,5 @@ fn session(cluster: &str, disks: Vec<Disk>) -> Result<Vec<u8>, Phrase> {
     let pages = pages.collect();
     let mut backlog = Backlog::fresh(0, source.head().nodes);
     backlog.changed(Changes { pages, ..Changes::default() });
-    file::pack(&backlog.begin(&source), Vec::new()).map_err(|error| say!("{error}"))
+    file::pack(&backlog.begin(&source), "", Vec::new()).map_err(|error| say!("{error}"))
 }

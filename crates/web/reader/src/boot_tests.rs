@@ -50,7 +50,7 @@ fn session(files: &[DataFile]) -> Bootable {
 
 /// Boots the session and returns its world after a few seconds.
 pub(super) fn revived(session: &Bootable) -> World {
-    let records = file::unpack(&session.file[..], u64::MAX).expect("our own file");
+    let (records, _) = file::unpack(&session.file[..], u64::MAX).expect("our own file");
     let stored = Stored::from_records(records).expect("it is whole").expect("it is there");
     let revived = revive(stored).expect("it goes on");
     let mut world = revived.run.world().clone();

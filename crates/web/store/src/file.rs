@@ -2,10 +2,11 @@
 //!
 //! ```text
 //! quorarium session 2\n
-//! deflate( postcard( [(key, record)] ) )
+//! deflate( postcard( [(key, record)] ) postcard( name ) )
 //! ```
 //!
-//! Version 1 has no console lines. Every record has a checksum, as in IndexedDB. Files are written and read one record
+//! Version 1 has no console lines, and releases up to 0.9 wrote no name.
+//! Every record has a checksum, as in IndexedDB. Files are written and read one record
 //! at a time, so writing has no limit. Files are untrusted, so reading has one.
 
 use std::io::{self, Read, Write as _};
@@ -96,17 +97,18 @@ impl<W: io::Write> Packer<W> {
         }
     }
 
-    /// Ends the file. Records are missing if the session has keys that this release cannot read.
-    pub fn finish(self) -> Result<W, FileError> {
+    /// Ends the file with the cluster's name. Records are missing if the session has keys that this release cannot read.
+    pub fn finish(mut self, name: &str) -> Result<W, FileError> {
         if self.missing > 0 {
             return Err(FileError::Newer);
         }
+        self.write(&name, &[]);
         Ok(self.encoder?.finish()?)
     }
 }
 
 /// Writes a session that consists of this single slice.
-pub fn pack<W: io::Write>(slice: &Slice, file: W) -> Result<W, FileError> {
+pub fn pack<W: io::Write>(slice: &Slice, name: &str, file: W) -> Result<W, FileError> {
     let mut packer = Packer::new(file, 1 + slice.put_count());
     packer.add(Key::Writer, &seal(&Writer { epoch: 0, slice: slice.number }.encode()));
     for write in slice.writes() {
@@ -114,11 +116,11 @@ pub fn pack<W: io::Write>(slice: &Slice, file: W) -> Result<W, FileError> {
             packer.add(key, &record);
         }
     }
-    packer.finish()
+    packer.finish(name)
 }
 
-/// Reads the records of a file, unless their session needs more than `bytes_max` in memory.
-pub fn unpack(mut file: impl Read, bytes_max: u64) -> Result<Records, FileError> {
+/// Reads the records and the name of a file, unless their session needs more than `bytes_max` in memory.
+pub fn unpack(mut file: impl Read, bytes_max: u64) -> Result<(Records, String), FileError> {
     let mut header = Vec::new();
     file.by_ref().take((MAGIC.len() + VERSION.len()) as u64).read_to_end(&mut header)?;
     let version = header.strip_prefix(MAGIC).ok_or(FileError::NotASession)?;
@@ -142,7 +144,9 @@ pub fn unpack(mut file: impl Read, bytes_max: u64) -> Result<Records, FileError>
         }
         records.insert(key, record.to_vec());
     }
-    Ok(records)
+    plain.fill()?;
+    let name = if plain.position < plain.chunk.len() { plain.next()? } else { String::new() };
+    Ok((records, name))
 }
 
 /// The decompressed content of a file.
@@ -153,13 +157,18 @@ struct Plain<R> {
 }
 
 impl<R: Read> Plain<R> {
-    /// Decodes a value that is no longer than a record with its key.
-    fn next<'a, T: serde::Deserialize<'a>>(&'a mut self) -> Result<T, FileError> {
+    fn fill(&mut self) -> Result<(), FileError> {
         if self.chunk.len() - self.position < CHUNK_BYTES / 2 {
             self.chunk.drain(..self.position);
             self.position = 0;
             self.decoder.by_ref().take(CHUNK_BYTES as u64).read_to_end(&mut self.chunk)?;
         }
+        Ok(())
+    }
+
+    /// Decodes a value that is no longer than a record with its key.
+    fn next<'a, T: serde::Deserialize<'a>>(&'a mut self) -> Result<T, FileError> {
+        self.fill()?;
         let decoded = postcard::take_from_bytes(&self.chunk[self.position..]);
         let (value, rest) = decoded.map_err(|_| FileError::Malformed)?;
         self.position = self.chunk.len() - rest.len();

@@ -178,7 +178,10 @@ impl Shell {
     }
 
     fn send_file(&self, id: RequestId, slice: &Slice) {
-        let file = file::pack(slice, files::writer()).and_then(files::finish);
+        let name =
+            if self.number().is_some() { self.entry.borrow().name.clone() } else { self.title() };
+        let file =
+            file::pack(slice, &name, files::writer()).and_then(|it| files::finish(it, &name));
         self.reply(id, self.attach(id, file));
     }
 

@@ -12,6 +12,7 @@ use wasm_bindgen::JsCast as _;
 use wasm_bindgen_futures::JsFuture;
 use web_page::testing::fixtures::Fixture;
 use web_page::testing::{Mounted, mount};
+use web_protocol::{Command, Request};
 use web_sys::{Element, HtmlElement, HtmlInputElement};
 
 use crate::worker::Worker;
@@ -76,9 +77,10 @@ impl Screen {
         self.settle().await;
     }
 
-    /// Gives the run the words of a link's author.
-    pub(crate) async fn caption(&mut self, caption: &web_protocol::Caption) {
-        self.worker.session.run_mut().restore_caption(caption);
+    /// Gives the run a title.
+    pub(crate) async fn set_title(&mut self, title: &str) {
+        let heading = sim::view::Heading::new(title, "");
+        self.worker.session.command(Command::Ask(0, Request::Title(heading)));
         self.worker.turn();
         self.settle().await;
     }

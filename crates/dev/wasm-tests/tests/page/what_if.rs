@@ -2,7 +2,6 @@
 
 use wasm_bindgen_test::wasm_bindgen_test;
 use web_page::testing::fixtures::{RUN_TITLE, STEPS};
-use web_protocol::Caption;
 
 use crate::ETCD;
 use crate::screen::Screen;
@@ -66,11 +65,28 @@ async fn a_server_and_a_setting_are_chosen_from_lists() {
 #[wasm_bindgen_test]
 async fn a_title_and_a_note_stay_text() {
     let mut screen = at_first_step("3s put pet cat\n4s get pet").await;
-    screen.caption(&Caption::titled("<i>选举")).await;
-    screen.click("Edit").await;
-    screen.enter("Add a note", "<i>Look & see").await;
+    screen.set_title("<i>选举").await;
+    screen.click("Add a note").await;
+    screen.enter("Text of the note", "<i>Look & see").await;
     screen.click("Done").await;
     assert_eq!(screen.texts(".sender b, .step-note bdi"), ["<i>选举", "<i>Look & see"], "as typed");
+}
+
+#[wasm_bindgen_test]
+async fn a_step_has_several_notes_and_a_question_needs_two_answers() {
+    let mut screen = at_first_step("3s put pet cat\n4s get pet").await;
+    for text in ["One.", "Two?"] {
+        screen.click("Add a note").await;
+        screen.enter("Text of the note", text).await;
+        screen.click("Done").await;
+    }
+    screen.point("click", ".step-note:nth-of-type(2) > :last-child").await;
+    assert_eq!(screen.field("Text of the note").value(), "Two?", "the note to edit");
+    screen.click("Make it a question").await;
+    screen.enter("Answer", "Yes").await;
+    assert!(screen.texts(".step-fields p")[1].contains("two different answers"), "the hint");
+    screen.click("Delete").await;
+    assert_eq!(screen.texts(".step-note bdi"), ["One."], "the other note");
 }
 
 #[wasm_bindgen_test]

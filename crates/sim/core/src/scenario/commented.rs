@@ -23,12 +23,7 @@ impl Scenario {
     }
 }
 
-/// Returns a heading's first line, unless that is a commented-out command. *Share* puts the title next to the link.
-pub fn title_in(heading: &[String], context: Context) -> Option<&str> {
-    heading.first().map(String::as_str).filter(|first| !is_command(first, context))
-}
-
-fn is_command(comment: &str, context: Context) -> bool {
+pub(super) fn is_command(comment: &str, context: Context) -> bool {
     let text = comment.trim_start_matches(|sign: char| sign == '#' || sign.is_whitespace());
     let mut words = text.split_whitespace();
     let (Some(first), Some(second)) = (words.next(), words.next()) else { return false };

@@ -3,7 +3,8 @@
 //!
 //! A remark without `when` is due at its time. A remark with `when` waits from that time until all its conditions are
 //! true. A story therefore stops when something has happened, however long that takes. With `then`, a remark is another
-//! step at the moment of the step before it.
+//! step at the moment of the step before it. With `step`, it is a note on the command above it, as the workbench makes
+//! them.
 
 use std::fmt;
 
@@ -14,10 +15,11 @@ use super::error::Problem;
 use super::expect::{self, Expected, Write};
 use super::node::{Context, Target};
 use super::word::{Words, quoted};
-use crate::view::{Stage, Staging};
+use super::{NODES_MAX, print_time};
+use crate::view::{Stage, StageName, Staging};
 
 /// The web app's panels that a remark can refer to.
-const PANELS: [&str; 14] = [
+pub const PANELS: [&str; 18] = [
     "storage",
     "messages",
     "logs",
@@ -32,10 +34,14 @@ const PANELS: [&str; 14] = [
     "crash-test",
     "database",
     "over-time",
+    "snapshots",
+    "leader",
+    "cluster",
+    "servers",
 ];
 
 /// The clauses that can follow `look`, in any order.
-pub(super) const CLAUSES: [&str; 11] = [
+pub(super) const CLAUSES: [&str; 12] = [
     "stage",
     "follow",
     "hide",
@@ -47,6 +53,7 @@ pub(super) const CLAUSES: [&str; 11] = [
     "beside",
     "source",
     "open-record",
+    "zoom",
 ];
 
 /// The parts of the pictures that `hide` and `show` accept.
@@ -101,10 +108,22 @@ pub struct Cue {
     pub when: Vec<Condition>,
     /// Whether the remark is due just after the step before it.
     pub is_then: bool,
+    /// Set if the remark is a note on the command above it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub step: Option<OnStep>,
     /// The panel to highlight.
     pub look: Option<Highlight>,
     /// The other clauses.
     pub staging: Staging,
+}
+
+/// The moment of a note on a command.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub enum OnStep {
+    /// The time of the note's line.
+    Time,
+    /// The command's stage of this name that is nearest to that time.
+    Stage(StageName),
 }
 
 /// One condition in a `when` clause.
@@ -145,24 +164,45 @@ pub struct Highlight {
 impl Cue {
     pub(super) fn parse(words: &mut Words, context: Context) -> Result<Cue, Problem> {
         let runs = if words.take_if("if") { Runs::parse(words)? } else { Runs::All };
-        let is_then = words.take_if("then");
-        let when = if !is_then && words.take_if("when") {
+        let step = words.take_if("step").then(|| OnStep::parse(words)).transpose()?;
+        let is_then = step.is_none() && words.take_if("then");
+        let when = if step.is_none() && !is_then && words.take_if("when") {
             Condition::parse_all(words, context, false)?
         } else {
             Vec::new()
         };
-        let look = words.take_if("look").then(|| Highlight::parse(words, context)).transpose()?;
-        Ok(Cue { runs, when, is_then, look, staging: staging(words, context)? })
+        // A note must stay valid if an edit removes its server, and can be about a server that a command has added.
+        let servers =
+            if step.is_some() { Context { nodes: NODES_MAX, ..context } } else { context };
+        let look = words.take_if("look").then(|| Highlight::parse(words, servers)).transpose()?;
+        Ok(Cue { runs, when, is_then, step, look, staging: staging(words, context)? })
     }
 
-    /// Whether the remark is due at the time of its line.
+    /// Whether the remark is due at the time of its line, together with the other remarks of that time.
     pub fn is_timed(&self) -> bool {
-        self.when.is_empty() && !self.is_then
+        self.when.is_empty() && !self.is_then && self.step.is_none()
     }
 
     /// Whether the cue has no clauses. Otherwise a remark must follow.
     pub(super) fn is_empty(&self) -> bool {
         *self == Cue::default()
+    }
+}
+
+impl OnStep {
+    fn parse(words: &mut Words) -> Result<OnStep, Problem> {
+        let is_stage =
+            |word: &str| !["look", "note", "ask"].contains(&word) && !CLAUSES.contains(&word);
+        if !words.peek().is_some_and(is_stage) {
+            return Ok(OnStep::Time);
+        }
+        let expected = text!("a stage, such as `synced`");
+        let word = words.expect(expected)?;
+        StageName::all().find(|name| name.word() == word.text).map(OnStep::Stage).ok_or_else(|| {
+            let known: Vec<String> = StageName::all().map(StageName::word).collect();
+            word.problem(text!("unknown stage"), expected)
+                .suggest(&word.text, known.iter().map(String::as_str))
+        })
     }
 }
 
@@ -187,6 +227,10 @@ fn staging(words: &mut Words, context: Context) -> Result<Staging, Problem> {
                 let mut number = |what| words.expect(what)?.number_in(0, u64::MAX, what);
                 let file = number(text!("the number of a log file"))?;
                 staging.record = Some((file, number(text!("an offset in that file"))?));
+            }
+            "zoom" => {
+                let mut time = || words.expect(text!("expected" => "a time"))?.time();
+                staging.zoom = Some((time()?, time()?));
             }
             "hide" => staging.hide = parts(words, &PARTS)?,
             "show" => staging.show = parts(words, &PARTS)?,
@@ -217,8 +261,20 @@ fn parts(words: &mut Words, known: &[&str]) -> Result<Vec<String>, Problem> {
 }
 
 fn write_staging(f: &mut fmt::Formatter<'_>, staging: &Staging) -> fmt::Result {
-    let Staging { stage, follow, hide, show, focus, figure, word, click, beside, sources, record } =
-        staging;
+    let Staging {
+        stage,
+        follow,
+        hide,
+        show,
+        focus,
+        figure,
+        word,
+        click,
+        beside,
+        sources,
+        record,
+        zoom,
+    } = staging;
     let list = |items: &[String]| (!items.is_empty()).then(|| quoted(&items.join(",")));
     let arguments = [
         STAGES.iter().find(|(own, _)| Some(*own) == *stage).map(|(_, name)| (*name).to_owned()),
@@ -232,6 +288,7 @@ fn write_staging(f: &mut fmt::Formatter<'_>, staging: &Staging) -> fmt::Result {
         beside.as_deref().map(quoted),
         list(sources),
         record.map(|(file, offset)| format!("{file} {offset}")),
+        zoom.map(|(from_ns, to_ns)| format!("{} {}", print_time(from_ns), print_time(to_ns))),
     ];
     CLAUSES.iter().zip(arguments).try_for_each(|(clause, argument)| {
         argument.map_or(Ok(()), |argument| write!(f, "{clause} {argument} "))
@@ -319,6 +376,11 @@ impl fmt::Display for Cue {
             Runs::Broken => "if broken ",
             Runs::Fixed => "if fixed ",
         })?;
+        match self.step {
+            Some(OnStep::Stage(name)) => write!(f, "step {} ", name.word())?,
+            Some(OnStep::Time) => f.write_str("step ")?,
+            None => {}
+        }
         for (place, what) in self.when.iter().enumerate() {
             write!(f, "{} {what} ", if place == 0 { "when" } else { "and" })?;
         }

@@ -32,6 +32,7 @@ mod external;
 mod fault_names;
 mod given;
 mod growth;
+mod heading;
 pub(crate) mod host;
 mod long;
 pub(crate) mod node;
@@ -58,14 +59,14 @@ pub use challenge::{Challenge, Goal, Move, SHELL_LINES_MAX, ShellLines};
 pub use client::ClientAction;
 pub use cluster::{ClusterSpec, Count, NODES_MAX};
 pub use cluster::{small, time_or_milliseconds, yes_or_no};
-pub use commented::title_in;
-pub use cue::{Condition, Cue, Highlight, PARTS, Runs};
+pub use cue::{Condition, Cue, Highlight, OnStep, PANELS, PARTS, Runs};
 pub use error::ParseError;
 pub use expect::{Expectation, Expected, Received, Write};
 pub use external::{ClientCall, ExternalAction};
 pub use fault_names::FaultNames;
 pub use files::decode_text;
 pub use given::{GIVEN_ENTRIES_MAX, GivenLog};
+pub use heading::title_in;
 pub use host::HostAction;
 pub use long::{LongReader, RECORDING_LINES_MAX};
 pub use node::{Context, Target};
@@ -76,6 +77,7 @@ pub use verb::{Group, Verb, find as find_verb, verbs};
 
 use crate::bugs::BugId;
 use crate::engine::ENGINES;
+use crate::view::NoteText;
 use error::Problem;
 use word::Words;
 
@@ -209,11 +211,6 @@ impl Scenario {
             }
         }
         said_ns.max(last_ns + AFTERMATH_NS)
-    }
-
-    /// Returns the first comment, which lists of scenarios show as the title.
-    pub fn title(&self) -> Option<&str> {
-        title_in(&self.heading, self.cluster.context())
     }
 
     /// Returns a warning if the text asks for something that the run does not do.
@@ -392,6 +389,13 @@ impl Reader {
             }
             Remark::Reason(answer, _) => self.check_reason(answer, column)?,
             Remark::Note(_) | Remark::Ask(_) | Remark::Meanwhile(_) | Remark::Try(_) => {}
+        }
+        let is_long = |text: &String| text.chars().count() > NoteText::CHARS_MAX;
+        if let Some(words) = cue.step.and_then(|_| remark.as_note())
+            && (is_long(&words.text) || words.answers.iter().any(is_long))
+        {
+            let expected = say!("at most {} characters", NoteText::CHARS_MAX);
+            return Err(Problem::new(column, text!("the note is too long"), expected));
         }
         let is_question = |line: &Line| {
             let Statement::Say(at_ns, earlier, remark) = &line.statement else { return false };

@@ -13,10 +13,9 @@ use serde::Serialize;
 
 use super::error::Problem;
 use super::word::{Words, quoted};
-use crate::view::TryView;
+use crate::view::{NoteText, TryView};
 
-/// The maximum number of answers to a question.
-const ANSWERS_MAX: usize = 6;
+const ANSWERS_MAX: usize = NoteText::ANSWERS_MAX;
 /// The prefix of the final argument, which gives the correct answer.
 const RIGHT: &str = "answer=";
 
@@ -47,6 +46,32 @@ pub struct Question {
 }
 
 impl Remark {
+    /// Writes a note of the workbench.
+    pub fn of_note(words: &NoteText) -> Remark {
+        let text = words.text.clone();
+        let (mut answers, right) = words.choices();
+        // With its prefix, such an answer would be read as the choice of the right one.
+        for answer in answers.iter_mut().filter(|answer| answer.starts_with(RIGHT)) {
+            answer.insert(0, ' ');
+        }
+        if answers.is_empty() {
+            Remark::Note(text)
+        } else {
+            Remark::Ask(Question { text, answers, right })
+        }
+    }
+
+    /// Reads such a note, unless it is another remark.
+    pub fn as_note(&self) -> Option<NoteText> {
+        match self.clone() {
+            Remark::Note(text) => Some(NoteText { text, ..NoteText::default() }),
+            Remark::Ask(Question { text, answers, right }) => {
+                Some(NoteText { text, answers, right })
+            }
+            Remark::Meanwhile(_) | Remark::Reason(..) | Remark::Try(_) => None,
+        }
+    }
+
     /// Parses a remark if the next word starts one.
     pub(super) fn parse(words: &mut Words) -> Result<Option<Remark>, Problem> {
         if words.take_if("note") {

@@ -135,6 +135,10 @@ impl Preview {
         self.all.iter().filter(move |stage| stage.is_in(scope))
     }
 
+    pub(crate) fn all(&self) -> &[Stage] {
+        &self.all
+    }
+
     /// Returns a stage of any scope.
     #[must_use]
     pub fn stage_at(&self, place: usize) -> Option<&Stage> {

@@ -6,13 +6,14 @@
 use ordered::{Map, Set};
 use serde::{Deserialize, Serialize};
 use sim::scenario::ClusterSpec;
-use sim::view::RunRow;
+use sim::view::Heading;
 use sim::view::timeline::BranchId;
 use sim::world::World;
 
 use super::group::line_times;
+use super::notes::Notes;
 use super::what_if::Template;
-use super::{Group, Groups, Steps};
+use super::{Group, Groups};
 
 /// Identifies a step by its first line, also after other lines have been added before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -25,11 +26,9 @@ pub(super) struct StepKey {
 /// The commentary of one branch.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Commentary {
-    /// The title that a link's author has given the run.
-    pub title: String,
-    /// That author's note about the whole run.
-    pub summary: String,
-    pub(super) notes: Map<StepKey, String>,
+    /// The title and the summary.
+    pub heading: Heading,
+    pub(super) notes: Map<StepKey, Notes>,
     /// The steps as the last edit has left them, in order.
     pub(super) templates: Vec<Template>,
     /// The `cluster` line of the original, if this run is an edit.
@@ -63,24 +62,23 @@ impl Commentary {
         (self.original_branch, self.original_cluster) = (Some(branch), Some(cluster.to_string()));
     }
 
-    /// Sets the note of a step. An empty text removes it.
-    pub fn set_note(&mut self, steps: &Steps, index: usize, text: &str) {
-        let Some(key) = steps.key(index) else { return };
-        match as_note(text) {
-            Some(note) => self.notes.insert(key, note),
-            None => self.notes.remove(&key),
-        };
-    }
-
-    /// Returns the part that a link may have: the notes, and the steps that are left out.
+    /// Returns the part that a link can have beside its scenario: the steps that are left out.
     #[must_use]
-    pub fn for_link(&self) -> Commentary {
-        let notes = self.notes.iter().filter_map(|(key, text)| Some((*key, as_note(text)?)));
+    pub fn left_out_for_link(&self) -> Commentary {
         let mut templates: Vec<Template> =
             self.templates.iter().filter_map(Template::for_link).collect();
         // Only a forged link has them out of order.
         templates.dedup_by(|later, earlier| later.key < earlier.key);
-        Commentary { notes: notes.collect(), templates, ..Commentary::default() }
+        Commentary { templates, ..Commentary::default() }
+    }
+
+    /// Takes that part of a link. Up to release 0.9, it also had the notes.
+    pub fn add_linked(&mut self, linked: &Commentary) {
+        self.templates = linked.left_out_for_link().templates;
+        for (key, notes) in linked.notes.iter() {
+            self.notes.insert(*key, notes.clone());
+        }
+        self.drop_empty_notes();
     }
 
     /// Returns the groups that a link may have. The task of an edited step still has the text that the edit replaced.
@@ -94,25 +92,10 @@ impl Commentary {
         groups
     }
 
-    /// Returns it without the steps that are left out, whose text the user may have meant to remove.
-    #[must_use]
-    pub fn without_left_out(mut self) -> Commentary {
-        self.templates.retain(Template::runs);
-        self
-    }
-
     /// Forgets the steps that a world has neither run nor scheduled.
     pub fn keep_lines_of(&mut self, world: &World) {
         let times = line_times(world);
         self.notes.retain(|key, _| times.contains(&key.at_ns));
         self.templates.retain(|template| template.key.is_none_or(|key| times.contains(&key.at_ns)));
     }
-}
-
-/// Makes a text one line within the limit, unless it is blank.
-pub(super) fn as_note(text: &str) -> Option<String> {
-    let letters = text.trim().chars().take(RunRow::NOTE_MAX);
-    let note: String =
-        letters.map(|letter| if letter.is_control() { ' ' } else { letter }).collect();
-    (!note.is_empty()).then_some(note)
 }

@@ -26,6 +26,11 @@ pub struct Group {
 }
 
 impl Group {
+    /// Returns how long it waits before its first line.
+    pub(super) fn wait_ns(&self) -> u64 {
+        self.times.first().map_or(0, |at_ns| at_ns.saturating_sub(self.begins_ns))
+    }
+
     /// Returns how many of these lines, from the first on, belong to the group.
     pub(super) fn count_own<'a>(&self, lines: impl Iterator<Item = (u64, &'a Action)>) -> usize {
         // A reload can come at the very time at which an unfinished task would have entered a line.

@@ -44,7 +44,7 @@ use ordered::Set;
 
 pub use external::Delivery;
 use narration::Narration;
-pub use narration::{Guess, Unreached};
+pub use narration::Unreached;
 pub use run::CommandState;
 
 use crate::activity::Activity;

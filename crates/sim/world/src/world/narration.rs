@@ -12,8 +12,7 @@ use super::World;
 use super::stops::{self, Due, Stop};
 use crate::base::Node;
 use crate::scenario::{
-    Condition, Expected, Highlight, Line, PARTS, Question, Scenario, Statement, is_translation,
-    title_in,
+    Condition, Expected, Highlight, Line, PARTS, Scenario, Statement, is_translation, title_in,
 };
 use crate::view::{HighlightView, NarrationView, Staging};
 
@@ -32,9 +31,6 @@ pub(super) struct Narration {
     /// The source lines of the narration, each with its time.
     lines: Arc<[(u64, Line)]>,
 }
-
-/// A stop's index and the user's answer to its question, or `None` if the user skipped the question.
-pub type Guess = (usize, Option<usize>);
 
 /// A step whose conditions are never true at the same time. The story cannot go on past it.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
@@ -103,15 +99,6 @@ impl Narration {
         self.stops.get(place)?.meanwhile.as_ref()
     }
 
-    /// Returns when the next question is due: now if a question is open, or `None` if it depends on a condition.
-    pub(super) fn next_question_ns(&self, now_ns: u64, guesses: &[Guess]) -> Option<u64> {
-        if self.question(now_ns, guesses).is_some() {
-            return Some(now_ns);
-        }
-        let mut ahead = self.stops.iter().zip(self.times()).skip(self.reached(now_ns));
-        ahead.find(|(stop, _)| stop.question.is_some()).map(|(_, at_ns)| at_ns)
-    }
-
     /// Returns when a scenario line's remark was shown, if it was.
     pub(super) fn said_ns(&self, line: u32) -> Option<u64> {
         let place = self.stops.iter().position(|stop| stop.lines.contains(&line))?;
@@ -121,22 +108,8 @@ impl Narration {
             .map(|at_ns| at_ns - u64::from(self.stops[place].due == Due::AfterActions))
     }
 
-    /// Returns the unanswered question at which the run is stopped.
-    pub(super) fn question(&self, now_ns: u64, guesses: &[Guess]) -> Option<(usize, &Question)> {
-        let place = self.reached(now_ns).checked_sub(1)?;
-        let is_answered = guesses.iter().any(|(answered, _)| *answered == place);
-        let stands = self.times().nth(place) == Some(now_ns);
-        let question = self.stops[place].question.as_ref();
-        question.filter(|_| stands && !is_answered).map(|question| (place, question))
-    }
-
-    /// Returns the narration at a time, given the user's earlier answers. Before the first stop, this is the heading.
-    pub(super) fn at(
-        &self,
-        world: &World,
-        now_ns: u64,
-        guesses: &[Guess],
-    ) -> Option<NarrationView> {
+    /// Returns the narration at a time. Before the first stop, this is the heading.
+    pub(super) fn at(&self, world: &World, now_ns: u64) -> Option<NarrationView> {
         let heading = &world.heading;
         if self.stops.is_empty() {
             return None;
@@ -145,9 +118,8 @@ impl Narration {
         let stop = number.checked_sub(1).map(|place| &self.stops[place]);
         let about = heading.iter().skip(1).filter(|line| !is_translation(line));
         let about = || about.map(|line| line.trim()).collect::<Vec<_>>().join(" ");
-        let answered = guesses.iter().find(|(place, _)| place + 2 == number);
-        let guess = answered.and_then(|(place, answer)| self.stops[*place].outcome((*answer)?));
-        let open = self.question(now_ns, guesses);
+        let is_between = self.times().take(number).last() != Some(now_ns);
+        let question = stop.filter(|_| !is_between).and_then(|stop| stop.question.as_ref());
         let count = |length: usize| u32::try_from(length).expect("a scenario has few lines");
         let meanwhile = |place| self.meanwhile(place).map(|it| it.1.clone()).unwrap_or_default();
         let introduced = |stop: &Stop| Some((stop.staging.word.clone()?, stop.text.clone()));
@@ -155,6 +127,7 @@ impl Narration {
             title: title_in(heading, world.spec().context()).unwrap_or_default().trim().to_owned(),
             text: stop.map_or_else(about, |stop| stop.text.clone()),
             number: count(number),
+            is_between,
             of: count(self.stops.len()),
             cause: number.checked_sub(1).map(meanwhile).unwrap_or_default(),
             meanwhile: meanwhile(number),
@@ -165,9 +138,8 @@ impl Narration {
             message: stop.and_then(|stop| awaited_messages(world, &stop.when).next()),
             words: self.stops[..number].iter().map(introduced).collect(),
             reasons: stop.map(|stop| stop.reasons.clone()).unwrap_or_default(),
-            right: open.and_then(|(_, question)| question.right),
-            answers: open.map_or_else(Vec::new, |(_, question)| question.answers.clone()),
-            guess,
+            right: question.and_then(|question| question.right),
+            answers: question.map(|question| question.answers.clone()).unwrap_or_default(),
             task: stop.and_then(|stop| stop.task.clone()),
             // The first step only announces the bug.
             fixed_from: (1..)

@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use disk::Disk;
 
-use super::narration::Guess;
 use super::{GivenAction, Performed, World};
 use crate::base::Node;
 use crate::check::Checks;
@@ -383,12 +382,12 @@ impl World {
 
     /// Returns the story's text for the current time.
     pub fn narration(&self) -> Option<NarrationView> {
-        self.narrate(self.now_ns, &[])
+        self.narrate(self.now_ns)
     }
 
-    /// Returns the story's text for a time, given the user's answers.
-    pub fn narrate(&self, now_ns: u64, guesses: &[Guess]) -> Option<NarrationView> {
-        self.narration.at(self, now_ns, guesses)
+    /// Returns the story's text for a time.
+    pub fn narrate(&self, now_ns: u64) -> Option<NarrationView> {
+        self.narration.at(self, now_ns)
     }
 
     /// Returns the number of story stops reached at a time.
@@ -401,20 +400,9 @@ impl World {
         self.narration.next_ns(now_ns)
     }
 
-    /// Returns when the next question is due, unless it depends on a condition. An open question is due now.
-    pub fn next_question_ns(&self, now_ns: u64, guesses: &[Guess]) -> Option<u64> {
-        self.narration.next_question_ns(now_ns, guesses)
-    }
-
     /// Returns when the note or question on a scenario line was due.
     pub fn said_ns(&self, line: u32) -> Option<u64> {
         self.narration.said_ns(line)
-    }
-
-    /// Returns the index of the stop whose question is open at a time, and the number of answers.
-    pub fn question(&self, now_ns: u64, guesses: &[Guess]) -> Option<(usize, usize)> {
-        let open = self.narration.question(now_ns, guesses);
-        open.map(|(place, question)| (place, question.answers.len()))
     }
 
     /// Returns the run so far as a scenario, including scheduled actions and the initial scenario's narration and

@@ -4,7 +4,7 @@ use crate::scenario::{
     Action, Condition, Cue, Highlight, Line, Question, Remark, Runs, Scenario, Statement,
     is_translation,
 };
-use crate::view::{GuessView, Staging, TryView};
+use crate::view::{Staging, TryView};
 
 /// When a stop is due.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -58,15 +58,6 @@ impl Stop {
         }
         self.text.push_str(text);
     }
-
-    /// Returns the user's answer and the correct answer, if both are known.
-    pub(super) fn outcome(&self, answer: usize) -> Option<GuessView> {
-        let Question { answers, right, .. } = self.question.as_ref()?;
-        Some(GuessView {
-            said: answers.get(answer)?.clone(),
-            right: answers.get((*right)?)?.clone(),
-        })
-    }
 }
 
 /// Collects stops from a scenario's lines.
@@ -114,7 +105,7 @@ impl Reader {
     }
 
     fn remark(&mut self, line: u32, at_ns: u64, cue: Cue, remark: &Remark) {
-        let Cue { runs, when, is_then, look, staging } = cue;
+        let Cue { runs, when, is_then, step, look, staging } = cue;
         let is_included = runs.include(self.has_bug);
         if matches!(remark, Remark::Note(_) | Remark::Ask(_)) {
             self.is_skipping = !is_included;
@@ -141,7 +132,9 @@ impl Reader {
                 return asking.into_iter().for_each(|stop| stop.explain(answer, reason));
             }
         };
-        let stop = match self.stops.last().filter(|_| is_then) {
+        // Each note on a command has its own picture, also if several have one time.
+        let follows = |before: &&Stop| is_then || step.is_some() && before.at_ns == at_ns;
+        let stop = match self.stops.last().filter(follows) {
             Some(before) => self.push(before.at_ns, Due::Then, before.when.clone()),
             None if when.is_empty() => self.timed(at_ns),
             None => self.push(at_ns, Due::WhenMet, when),

@@ -52,29 +52,36 @@ fn a_recording_says_it_again() {
 }
 
 #[test]
-fn what_became_of_a_prediction_is_told_with_the_next_words() {
+fn a_question_has_its_answers_only_at_its_time() {
     let world = World::of_scenario(&story());
-    let at = |at_ns, guesses: &[_]| world.narrate(at_ns, guesses).expect("it has a story");
-    assert_eq!(at(SECOND_NS, &[]).text, "About it.");
-    assert_eq!(world.next_question_ns(SECOND_NS, &[]), Some(2 * SECOND_NS));
-    let asked = at(2 * SECOND_NS, &[]);
+    let at = |at_ns| world.narrate(at_ns).expect("it has a story");
+    assert_eq!(at(SECOND_NS).text, "About it.");
+    let asked = at(2 * SECOND_NS);
     assert_eq!(asked.text, "The leader goes. Who can win?");
-    assert_eq!(asked.answers, ["n1", "any other"]);
-    assert_eq!(world.question(2 * SECOND_NS, &[]), Some((0, 2)));
-    let guesses = [(0, Some(0))];
-    assert_eq!(world.next_question_ns(2 * SECOND_NS, &guesses), None);
-    let waits = at(3 * SECOND_NS, &guesses);
-    assert_eq!((waits.answers.len(), waits.guess), (0, None), "the run has not shown it");
-    let guess = at(5 * SECOND_NS, &guesses).guess.expect("now it has");
-    assert_eq!((&*guess.said, &*guess.right), ("n1", "any other"));
-    assert_eq!(at(5 * SECOND_NS, &[(0, None)]).guess, None, "it was skipped");
+    assert_eq!((asked.answers, asked.right), (vec!["n1".into(), "any other".into()], Some(1)));
+    let later = at(3 * SECOND_NS);
+    assert_eq!((later.number, later.is_between, later.answers.len()), (1, true, 0));
 }
 
 #[test]
-fn a_last_question_is_settled_at_the_end() {
+fn a_step_follows_a_last_question() {
     let world = world("cluster etcd nodes=1\n1s put a 1\n2s ask 'Is it?' yes no answer=yes\n");
-    let end = world.narrate(6 * SECOND_NS, &[(0, Some(0))]).expect("without a title too");
-    assert_eq!(end.guess.map(|guess| guess.said == guess.right), Some(true));
+    let end = world.narrate(6 * SECOND_NS).expect("without a title too");
+    assert_eq!((end.number, end.of), (2, 2));
+}
+
+#[test]
+fn a_note_on_a_step_reports_its_errors() {
+    let long = format!("step note {}", "é".repeat(281));
+    for (line, error) in [
+        ("step syncd note x", "did you mean `synced`"),
+        ("step look wal n1 zoom 1s note x", "note"),
+        ("step try a b", "unknown stage"),
+        (&long, "at most 280 characters"),
+    ] {
+        let found = Scenario::parse(&format!("cluster etcd\n1s put a 1\n{line}")).unwrap_err();
+        assert!(found.to_string().contains(error), "{line}: {found}");
+    }
 }
 
 #[test]
@@ -115,7 +122,7 @@ fn a_note_by_the_clock_is_read_before_the_event_of_its_time_is_asked_about() {
     let mut world = world(text);
     let mut said = |until_ns| {
         world.run_until(until_ns);
-        world.narrate(until_ns, &[]).expect("it has a story").text
+        world.narrate(until_ns).expect("it has a story").text
     };
     assert_eq!(said(2 * SECOND_NS + 1), "off", "it follows the crash of its time");
     assert_eq!(said(3 * SECOND_NS), "Why?");

@@ -88,7 +88,7 @@ pub(crate) fn play(scenario: &Scenario) -> Vec<Step> {
         let awaits_outage = when.iter().any(|one| {
             one.is_true && matches!(one.what, Expected::Down(_) | Expected::Failed { .. })
         });
-        let narration = world.narrate(at_ns, &[]);
+        let narration = world.narrate(at_ns);
         let look = narration.as_ref().and_then(|narration| narration.look.as_ref());
         let query = Query {
             node: look.map(|look| look.node),

@@ -18,7 +18,7 @@ use super::{Actions, browser};
 const SEPARATOR: &str = "\u{1e}";
 
 /// Returns the lines of the open attempt.
-fn lines(page: &Page) -> Option<Vec<String>> {
+pub(super) fn lines(page: &Page) -> Option<Vec<String>> {
     let moves =
         |attempt: &ChallengeView| attempt.moves.iter().map(|one| one.line.clone()).collect();
     let typed = || Some(page.exercise()?.entries.iter().map(|entry| entry.line.clone()).collect());

@@ -90,7 +90,8 @@ pub(crate) fn address_of(hash: &str) -> String {
     let address = window().location().href().unwrap_or_default();
     let before = address.split('#').next().unwrap_or_default();
     // A link opens an independent run, not the live cluster that this page may be following.
-    format!("{}{hash}", before.trim_end_matches("?live=1").trim_end_matches("?embed=1"))
+    let before = before.trim_end_matches("?live=1");
+    format!("{}{hash}", before.split('?').next().filter(|_| is_embedded()).unwrap_or(before))
 }
 
 /// Copies text to the clipboard, and returns whether that succeeded.
@@ -153,10 +154,10 @@ fn attempt_storage() -> Option<Storage> {
     window().session_storage().ok().flatten()
 }
 
-/// Returns the theme saved by an earlier visit.
-pub(crate) fn stored_theme() -> Theme {
-    let stored = storage().and_then(|storage| storage.get_item(THEME_KEY).ok().flatten());
-    Theme::named(stored.as_deref().unwrap_or_default())
+/// Returns the theme that www/theme.js has found: that of an earlier visit, or of a frame's address.
+pub(crate) fn first_theme() -> Theme {
+    let name = document().document_element().and_then(|root| root.get_attribute("data-theme"));
+    Theme::named(name.as_deref().unwrap_or_default())
 }
 
 /// Adds a lesson or challenge to the saved ones, and returns all of them. Another tab may have saved some meanwhile.

@@ -5,7 +5,7 @@ use sim_view::CrashOptions;
 use web_protocol::{Answer, Command, CrashTestAct, Refusal, Request, Source};
 
 use super::{Actions, browser};
-use crate::model::address::Address;
+use crate::model::address::{Address, IN_WORKBENCH};
 use crate::model::inspected::Panel;
 use crate::model::layout::Layout;
 use crate::model::page::PageEvent;
@@ -44,14 +44,15 @@ async fn open_recovery(actions: &Actions) -> Result<(), Refusal> {
         return Ok(());
     };
     // A saved cluster waits for the user's return. The way back to an unsaved run is a link in the history.
-    if page.in_memory() && page.navigation.layout == Layout::Workbench {
+    if page.in_memory() && (page.navigation.layout == Layout::Workbench || page.reads_run()) {
         let screen = page.screen();
         if let Answer::Shared { link: grid, .. } = actions.request(Request::Share(screen)).await? {
+            let grid = if page.reads_run() { grid } else { grid + IN_WORKBENCH };
             actions.send(Command::Relink(grid.clone()));
             browser::set_address(&Address::Link(grid), false);
         }
     }
-    browser::set_address(&Address::Link(text.clone()), true);
+    browser::set_address(&Address::Link(text.clone() + IN_WORKBENCH), true);
     actions.dispatch(PageEvent::Watching);
     actions.request(Request::Open(Source::Text(text))).await?;
     actions.send(Command::Play { speed: None });

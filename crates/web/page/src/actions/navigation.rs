@@ -104,9 +104,9 @@ pub(crate) fn open(actions: &Actions, address: Address) {
         }
         Address::Sample(folder, tab) => site::open_sample(actions, folder, tab),
         Address::File => open_file(actions),
-        Address::Link(link) => {
-            actions.leave(PageEvent::Loading(Origin::Link, 0));
-            actions.send(Command::Visit { link });
+        Address::Link(ref link) => {
+            actions.leave(PageEvent::Visiting(address.is_read()));
+            actions.send(Command::Visit { link: link.clone() });
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Implements the buttons of a story and the moves of a challenge, and remembers what the user has finished.
+//! Implements the buttons of the reader and the moves of a challenge, and remembers what the user has finished.
 
 use std::rc::Rc;
 
@@ -8,38 +8,91 @@ use yew::prelude::*;
 use crate::model::address::Address;
 use crate::model::card::{Card, Share, SharedRun};
 use crate::model::course;
+use crate::model::layout::Layout;
 use crate::model::page::{Page, PageEvent};
 use crate::model::scenarios::Listing;
+use crate::model::story::StoryEvent;
 use crate::model::story::Trial;
-use web_protocol::{Command, ExerciseAct, Request};
+use web_protocol::{Answer, Command, ExerciseAct, Move, Request};
 
-use super::{Actions, browser, navigation};
+use super::{Actions, attempts, browser, navigation, table};
 
 /// Goes to a step, counted from 1.
 pub(crate) fn go(actions: &Actions, step: u32, is_animated: bool) {
     let Some(steps) = actions.page().narration().map(|narration| narration.of) else { return };
     let number = step.clamp(1, steps);
-    actions.dispatch(PageEvent::Step(number));
+    actions.dispatch(PageEvent::Story(StoryEvent::Step(number)));
     let is_animated = is_animated && !browser::prefers_stillness();
     actions.send(Command::GoToStop { number, is_animated });
 }
 
 pub(super) fn back(actions: &Actions) {
-    go(actions, actions.page().story.step.saturating_sub(1), false);
+    let page = actions.page();
+    if page.narration().is_none() {
+        return walk(actions, way_through(&page, Move::Previous));
+    }
+    let is_after = page.story.has_arrived() && page.story.is_between;
+    go(actions, page.story.step.saturating_sub((!is_after).into()), false);
 }
 
-/// Skips the animation if there is one. Otherwise goes to the next step, or from the last step to the next story.
+/// Returns the command that takes the reader of a run without notes to the previous or the next thing to see.
+pub(crate) fn way_through(page: &Page, to: Move) -> Option<Command> {
+    let scene = page.scene.as_ref()?;
+    if scene.crash_test.is_some() {
+        Some(Command::Go(to))
+    } else if scene.steps.as_ref()?.count > 0 || page.shows_over_time() {
+        table::moved(page, to)
+    } else if to == Move::Next {
+        // Without steps, there are elections to see.
+        Some(Command::NextMark)
+    } else {
+        page.timeline.mark_before(scene.event).map(|mark| Command::SeekTime { at_ns: mark.at_ns })
+    }
+}
+
+/// After the last note, the stages go on if the reader has passed that note, or needs them to see its answer.
+pub(crate) fn after_notes(page: &Page) -> Option<Command> {
+    let told = page.narration().filter(|_| page.reads_run())?;
+    way_through(page, Move::Next).filter(|_| told.is_between || !told.answers.is_empty())
+}
+
+pub(crate) fn walk(actions: &Actions, way: Option<Command>) {
+    if let Some(command) = way {
+        actions.dispatch(PageEvent::Story(StoryEvent::Moved));
+        actions.send(command);
+    }
+}
+
+/// Shows the open run in the reader. Away from a note, it starts at the first.
+pub(crate) fn read(actions: &Actions) {
+    actions.send(Command::Pause);
+    actions.dispatch(PageEvent::Go(Layout::Story));
+    if let Some(told) = actions.page().narration() {
+        go(actions, if told.is_between { 1 } else { told.number }, false);
+    }
+}
+
+/// Skips the animation if there is one. Otherwise goes to the next step, or from the last step to the next story or
+/// to the beginning.
 pub(super) fn next(actions: &Actions) {
     let page = actions.page();
     // The screen can be a frame behind the state, and the user acts on the screen.
     let is_moving = !page.story.has_arrived() || browser::find("[data-arrived=false]").is_some();
     match page.narration() {
-        None => {}
+        None => {
+            let start = if page.shows_over_time() {
+                Command::SeekTime { at_ns: 0 }
+            } else {
+                Command::Go(Move::Step(0))
+            };
+            walk(actions, way_through(&page, Move::Next).or(Some(start)));
+        }
         Some(_) if is_moving => settle(actions),
         Some(narration) if narration.number < narration.of => {
             go(actions, narration.number + 1, true);
         }
-        Some(_) if page.is_embedded => go(actions, 1, false),
+        Some(_) if after_notes(&page).is_some() => walk(actions, after_notes(&page)),
+        Some(_) if page.is_embedded || page.reads_run() => go(actions, 1, false),
         Some(_) => navigation::open(actions, sequel(&page)),
     }
 }
@@ -53,7 +106,7 @@ pub(crate) fn clicked(actions: &Actions, node: Node) {
         .and_then(|it| it.staging.click.as_ref());
     match asked {
         Some((wanted, _)) if *wanted == node => next(actions),
-        Some(_) => actions.dispatch(PageEvent::Missed(node)),
+        Some(_) => actions.dispatch(PageEvent::Story(StoryEvent::Missed(node))),
         None => {}
     }
 }
@@ -73,7 +126,7 @@ pub(crate) fn play(actions: &Actions, kept: usize, new: Option<&str>, is_fixed: 
     let moves = page.challenge().into_iter().flat_map(|it| &it.moves).take(kept);
     let lines = moves.map(|one| one.line.as_str()).chain(new).map(str::to_owned).collect();
     let is_animated = new.is_some() && !browser::prefers_stillness();
-    actions.dispatch(PageEvent::Hint(None));
+    actions.dispatch(PageEvent::Story(StoryEvent::Hint(None)));
     actions.try_to(Request::Moves { lines, is_fixed, is_animated });
 }
 
@@ -89,6 +142,36 @@ pub(crate) fn use_progress(page: &Page, actions: &Actions) {
     use_effect_with((name, page.navigation.layout), move |(name, _)| {
         actions.dispatch(PageEvent::Finished(browser::finish(name.as_deref())));
     });
+}
+
+/// Keeps a frame's link to the web app at what the frame shows.
+#[hook]
+pub(crate) fn use_frame_link(page: &Page, actions: &Actions) {
+    let actions = actions.clone();
+    let scene = page.scene.as_ref().filter(|it| page.is_embedded && !it.playback.span.is_passing);
+    // A run that plays changes with every frame, so its link follows only its stages.
+    let shown = scene.map(|scene| {
+        let time = (!scene.playback.playing).then_some((scene.event, scene.now_ns));
+        let stage = (scene.action.number, scene.action.stage.as_ref().map(|(at, _)| *at));
+        (time, stage, scene.notes.clone(), page.screen(), attempts::lines(page))
+    });
+    use_effect_with(shown, move |shown| {
+        let Some((.., screen, _)) = shown else { return };
+        let reply = actions.request(Request::Share(screen.clone()));
+        actions.clone().spawn(async move {
+            // If the run has no link, the frame's own address opens it.
+            if let Ok(Answer::Shared { link, .. }) = reply.await {
+                actions.dispatch(PageEvent::FrameLink(link));
+            }
+        });
+    });
+}
+
+/// Returns the fragment that opens what a frame shows. A story or a challenge of the site keeps its short address.
+pub(crate) fn frame_fragment(page: &Page) -> Option<String> {
+    let has_played = attempts::lines(page).is_some_and(|lines| !lines.is_empty());
+    let address = page.address().filter(|it| matches!(it, Address::Story { .. }) && !has_played);
+    address.map(|it| it.to_string()).or_else(|| page.frame_link.clone())
 }
 
 /// Jumps to the end of the animation.

@@ -10,6 +10,7 @@ use sim_view::StepsView;
 use crate::model::card::Card;
 use crate::model::layout::Layout;
 use crate::model::page::{Page, PageEvent};
+use crate::model::story::StoryEvent;
 use crate::model::view_model::Part;
 use crate::words;
 use web_protocol::{Command, Move, Playback, Request, Speed};
@@ -523,7 +524,7 @@ impl Now<'_> {
 }
 
 /// Returns the command that goes to the previous or next stage. In the view *Over time*, it goes to a mark.
-fn moved(page: &Page, to: Move) -> Option<Command> {
+pub(super) fn moved(page: &Page, to: Move) -> Option<Command> {
     let is_next = to == Move::Next;
     if let Some(chart) = page.chart() {
         let at_ns = if is_next { chart.next_ns() } else { chart.previous_ns() };
@@ -547,6 +548,9 @@ fn close(Now { actions, page, .. }: &Now) {
         _ if close_menu() => {}
         Page { card: Some(_), .. } => actions.dispatch(PageEvent::Close),
         Page { reading, .. } if reading.covers() => actions.reader().close(),
+        _ if page.reads_run() && page.story.lists_steps => {
+            actions.dispatch(PageEvent::Story(StoryEvent::ListSteps(false)));
+        }
         Page { refusal: Some(_), .. } => actions.dispatch(PageEvent::RefusalRead),
         _ if let Some(&StepsView { form: Some(_), branch, .. }) = steps(page) => {
             actions.try_to(Request::EditSteps(branch, web_protocol::StepsAct::Close));

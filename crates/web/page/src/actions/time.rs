@@ -20,8 +20,7 @@ pub(crate) fn use_pause_at_violation(page: &Page, actions: &Actions) {
     let (actions, scene) = (actions.clone(), page.scene.as_ref());
     let is_watched = page.navigation.layout == Layout::Workbench
         && !page.navigation.is_scripted
-        && !page.navigation.is_recovery()
-        && !page.is_embedded;
+        && !page.navigation.is_recovery();
     let pauses = is_watched
         && scene.is_some_and(|scene| {
             scene.playback.playing && scene.narration.is_none() && !scene.is_following_step()

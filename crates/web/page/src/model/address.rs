@@ -13,6 +13,9 @@ const ESCAPED: &AsciiSet =
 /// The scenario of the terminal on a healthy cluster.
 pub(crate) const TERMINAL: &str = "exercise/terminal";
 
+/// After a link, this opens its run in the workbench instead of the reader.
+pub(crate) const IN_WORKBENCH: &str = "&workbench";
+
 /// A tab of a directory.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Place {
@@ -104,6 +107,11 @@ impl Address {
     /// Returns the address of a story's beginning.
     pub(crate) fn story(name: &str) -> Address {
         Address::Story { name: name.to_owned(), step: None }
+    }
+
+    /// Whether it is a link that opens in the reader.
+    pub(crate) fn is_read(&self) -> bool {
+        matches!(self, Address::Link(hash) if !hash.ends_with(IN_WORKBENCH))
     }
 
     /// Returns whether going to `next` is a new entry in the browser's history. Steps of a story and objects are not.

@@ -1,4 +1,4 @@
-//! Decides which view and which server the workbench shows. Both follow the stages until the user chooses.
+//! Decides which view and which server the workbench and the reader of a run show. Both follow the stages until the user chooses.
 
 use sim_view::{Node, Picture};
 
@@ -23,9 +23,13 @@ pub(crate) enum View {
 impl View {
     pub(super) const ALL: [View; 4] = [View::Inside, View::Cluster, View::Servers, View::OverTime];
 
-    /// Returns its name in links.
-    pub(super) fn id(self) -> &'static str {
+    /// Returns its name in links, and in a scenario's `look`.
+    pub(crate) fn id(self) -> &'static str {
         ["inside", "cluster", "servers", "over-time"][self as usize]
+    }
+
+    pub(crate) fn named(id: &str) -> Option<View> {
+        View::ALL.into_iter().find(|view| view.id() == id)
     }
 }
 
@@ -44,8 +48,10 @@ impl Page {
         match event {
             PageEvent::Unfold(is_unfolded) => self.chosen.is_unfolded = *is_unfolded,
             // A lesson's picture stays on the screen when the user takes the run to the workbench.
-            PageEvent::Go(Layout::Workbench) if self.shows_over_time() => {
-                self.chosen.view = Some(View::OverTime);
+            PageEvent::Go(Layout::Workbench)
+                if self.view().is_none() && self.picture().is_some() =>
+            {
+                self.chosen.view = self.picture();
                 self.chosen.has_server = true;
             }
             _ if self.view().is_none() => {}
@@ -78,13 +84,20 @@ impl Page {
     /// Returns the view, if the layout has a choice.
     pub(crate) fn view(&self) -> Option<View> {
         self.scene.as_ref().filter(|scene| scene.crash_test.is_none())?;
-        let has_choice = self.navigation.layout == Layout::Workbench && !self.is_embedded;
+        let has_choice = self.navigation.layout == Layout::Workbench || self.reads_run();
         has_choice.then(|| self.chosen.view.unwrap_or_else(|| self.view_of_stage()))
+    }
+
+    /// Returns the view, also if a story has chosen it.
+    pub(crate) fn picture(&self) -> Option<View> {
+        let story = self.narration().filter(|_| self.navigation.layout == Layout::Story);
+        self.view().or_else(|| View::named(&story?.look.as_ref()?.panel))
     }
 
     /// Stories and released links name the grid of logs, which the workbench shows as the comparison of servers.
     pub(super) fn leave_grid(&mut self) {
-        let has_view = self.view().is_some() && !self.navigation.is_loading;
+        let is_known = self.scene.as_ref().is_some_and(|scene| !scene.is_outdated);
+        let has_view = is_known && self.view().is_some() && !self.navigation.is_loading;
         if has_view && self.inspected.tab == Panel::Logs && !self.navigation.may_be_story {
             self.inspected.show(Panel::Storage);
             self.chosen.view = Some(View::Servers);

@@ -13,9 +13,13 @@ use web_protocol::{Opening, RunKind};
 use super::address::{Address, Place};
 use super::directory::Directory;
 use super::following::View;
+use super::over_time::Choice;
 use super::page::Page;
 use super::scenarios::DRAFT;
 use super::story::Story;
+
+/// The first word of a [screen](Page::screen) that has a server and a panel.
+const WORKBENCH: &str = "workbench";
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum Layout {
@@ -26,7 +30,7 @@ pub(crate) enum Layout {
         shows_all: bool,
     },
     Course,
-    /// A story, a lesson, a challenge or an exercise.
+    /// The reader of a story or a shared run, or else a challenge or an exercise.
     Story,
 }
 
@@ -94,6 +98,17 @@ pub(crate) enum Recovery {
     Open,
 }
 
+/// How far a link has opened.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) enum LinkState {
+    #[default]
+    Shown,
+    /// The address has a link for the reader, which the worker has yet to open.
+    Awaited,
+    /// Its sender's screen is restored. A note in its first frame must not replace that.
+    Restored,
+}
+
 /// What decides the layout.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Navigation {
@@ -112,6 +127,7 @@ pub(crate) struct Navigation {
     pub(crate) is_scripted: bool,
     /// Whether the run gets the story layout if it turns out to have narration.
     pub(super) may_be_story: bool,
+    pub(super) link: LinkState,
     /// What the workbench showed of the user's saved cluster, as [`Page::screen`] describes it.
     pub(super) own_screen: String,
 }
@@ -188,6 +204,7 @@ impl Page {
         self.note_own_screen();
         (self.scene, self.storage, self.opening, self.refusal) = (None, None, None, None);
         self.missing = None;
+        self.navigation.link = LinkState::Shown;
         if self.navigation.origin == Origin::Draft {
             self.navigation.origin = Origin::User;
         }
@@ -202,6 +219,15 @@ impl Page {
         self.navigation.is_loading = origin != Origin::Link;
         self.navigation.origin = origin;
         self.story = Story { step, ..Story::default() };
+    }
+
+    /// Shows the layout of the link in the address.
+    pub(super) fn visit(&mut self, is_read: bool) {
+        self.load(Origin::Link, 0);
+        if is_read {
+            self.navigation.link = LinkState::Awaited;
+            self.navigation.layout = Layout::Story;
+        }
     }
 
     /// Remembers the view of the user's cluster before another run opens.
@@ -237,12 +263,14 @@ impl Page {
             return self.inspected.show(self.engine.inside[0]);
         }
         self.story = Story::default();
+        let is_read = std::mem::take(&mut navigation.link) == LinkState::Awaited;
         (navigation.layout, navigation.origin) = match (opening, navigation.layout) {
             // A script has asked for the cluster.
             (_, list) if opening.is_own(self.kind) && list.is_list() => (list, Origin::User),
             (Opening::New, layout) if self.kind == RunKind::Welcome => {
                 (if navigation.bare.is_some() { layout } else { Layout::Welcome }, Origin::User)
             }
+            (Opening::Link { .. }, _) if is_read => (Layout::Story, Origin::Link),
             (Opening::Link { .. } | Opening::Changed { is_linked: true }, _) => {
                 (Layout::Workbench, Origin::Link)
             }
@@ -253,6 +281,12 @@ impl Page {
             && !matches!(self.kind, RunKind::Own | RunKind::Welcome | RunKind::Live(()));
         if let Opening::Link { caption, .. } = opening {
             self.restore(&caption.screen);
+            // Unless the sender has seen it in *Share*, the summary is just a comment of the scenario.
+            self.story.shows_summary = !caption.screen.is_empty()
+                && caption.heading.as_ref().is_none_or(|sent| !sent.summary.is_empty());
+            if caption.screen.starts_with(WORKBENCH) && !caption.plays {
+                self.navigation.link = LinkState::Restored;
+            }
         } else if *opening == Opening::Resumed {
             self.restore(&self.navigation.own_screen.clone());
         }
@@ -260,7 +294,7 @@ impl Page {
 
     /// Describes the screen for a link: `workbench n2 wal console` or `story 3`.
     pub(crate) fn screen(&self) -> String {
-        if self.navigation.layout == Layout::Story {
+        if self.navigation.layout == Layout::Story && !self.reads_run() {
             return format!("story {}", self.story.step);
         }
         let view = self.linked_view().map(|view| format!(" {}", view.id()));
@@ -270,10 +304,11 @@ impl Page {
     /// Describes the selected server, its panel and a drawer.
     pub(crate) fn workbench_screen(&self, drawer: Option<Drawer>) -> String {
         let server = self.looked_at().map_or("", |server| &server.name);
-        let words = [self.inspected.detail_id(), self.inspected.form.id().map(str::to_owned)];
+        let zoom = self.zoom().map(|(from_ns, to_ns)| format!("zoom:{from_ns}:{to_ns}"));
+        let words = [self.inspected.detail_id(), self.inspected.form.id().map(str::to_owned), zoom];
         let detail = words.iter().flatten().flat_map(|word| [" ", word]).collect::<String>();
         format!(
-            "workbench {server} {} {}{detail}",
+            "{WORKBENCH} {server} {} {}{detail}",
             self.inspected.tab.id(),
             drawer.map_or("", Drawer::id)
         )
@@ -282,12 +317,16 @@ impl Page {
     /// Restores what [`Page::screen`] wrote, as far as this run has it.
     fn restore(&mut self, screen: &str) {
         let mut words = screen.split(' ');
-        if words.next() != Some("workbench") {
+        if words.next() != Some(WORKBENCH) {
             return;
         }
         let mut word = || words.next().unwrap_or_default();
         let (server, tab, drawer) = (word(), word(), word());
         self.navigation.may_be_story = false;
+        self.over_time.choose(Choice::Zoom(screen.split(' ').find_map(|word| {
+            let (from_ns, to_ns) = word.strip_prefix("zoom:")?.split_once(':')?;
+            Some(from_ns.parse().ok()?..to_ns.parse().ok()?)
+        })));
         self.chosen.view = View::ALL.into_iter().find(|view| screen.ends_with(view.id()));
         self.chosen.has_server = self.chosen.view == Some(View::OverTime);
         self.selected = server.strip_prefix('n').and_then(|number| number.parse().ok()).map(Node);

@@ -1,4 +1,4 @@
-use sim_view::{HighlightView, NarrationView};
+use sim_view::{HighlightView, Look, NarrationView};
 
 use super::*;
 use crate::model::inspected::Panel;
@@ -162,7 +162,7 @@ fn a_link_restores_the_screen_of_its_sender() {
         .after(PageEvent::Show(Panel::Keys));
     let screen = sender.after(PageEvent::Drawer(Some(Drawer::Console))).screen();
     let page = at_step(opened(visit("#s1=x"), link(&screen)), 2);
-    assert_eq!(place(&page), (Layout::Workbench, None));
+    assert_eq!(place(&page), (Layout::Story, None));
     assert_eq!(
         (page.selected, page.inspected.tab, page.drawer),
         (Some(Node(1)), Panel::Keys, Some(Drawer::Console))
@@ -178,7 +178,7 @@ fn a_link_of_an_earlier_release_or_with_a_strange_screen_opens() {
         let page = draw(opened(visit("#s1=x"), link(screen)), |_| {});
         assert_eq!(
             (page.navigation.layout, page.inspected.tab),
-            (Layout::Workbench, Panel::Storage),
+            (Layout::Story, Panel::Storage),
             "{screen}"
         );
         assert!(page.looked_at().is_some(), "{screen}");
@@ -214,4 +214,46 @@ fn drawer_of_the_console_opens_for_long_output_and_a_write_leaves_it_open() {
 #[test]
 fn story_address_never_starts_in_the_workbench() {
     assert_eq!(visit("#exercise/member-down").navigation.layout, Layout::Story);
+}
+
+fn at_note(page: Page, number: u32, is_between: bool) -> Page {
+    let look = Look {
+        panel: "over-time".into(),
+        node: Node(3),
+        index: None,
+        record: None,
+        zoom: Some((0, 9 << 30)),
+    };
+    let notes = NarrationView {
+        number,
+        of: 2,
+        is_between,
+        staging: look.staging(),
+        look: (!is_between).then(|| look.into()),
+        ..NarrationView::default()
+    };
+    draw(page, |picture| picture.notes = Some(notes))
+}
+
+#[test]
+fn a_link_opens_in_the_reader_unless_it_asks_for_the_workbench_or_a_script_loads_it() {
+    let layout = |page| draw(opened(page, link("workbench n2 wal")), |_| {}).navigation.layout;
+    assert_eq!(layout(visit("#s1=x")), Layout::Story);
+    assert_eq!(layout(visit("#workbench").after(PageEvent::Visiting(true))), Layout::Story);
+    assert_eq!(layout(visit("#s1=x&workbench")), Layout::Workbench);
+    assert_eq!(layout(visit("#workbench").after(PageEvent::Scripted)), Layout::Workbench);
+    let frame = Page::first(&Address::parse("#s1=x&workbench"), true, Theme::Auto, None);
+    assert_eq!(layout(frame), Layout::Story);
+}
+
+#[test]
+fn the_reader_starts_on_its_senders_screen_and_then_shows_the_picture_of_each_note() {
+    let page = at_note(opened(visit("#s1=x"), link("workbench n2 wal")), 1, false);
+    assert_eq!((page.look().panel.as_str(), page.selected), ("wal", Some(Node(2))));
+    for page in [at_note(page.clone(), 2, false), at_note(at_note(page.clone(), 1, true), 1, false)]
+    {
+        assert_eq!(page.screen(), "workbench n3 storage  zoom:0:9663676416 over-time");
+    }
+    let passing = at_note(page.after(PageEvent::Go(Layout::Workbench)), 2, false);
+    assert_eq!(passing.look().panel, "wal", "the workbench keeps its user's picture");
 }

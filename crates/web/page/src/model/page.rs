@@ -28,7 +28,7 @@ use super::draft::Draft;
 use super::engine::{ENGINES, Engine};
 use super::following::{Chosen, View};
 use super::inspected::{Inspected, Panel};
-use super::layout::{Drawer, Layout, Navigation, Origin};
+use super::layout::{Drawer, Layout, LinkState, Navigation, Origin};
 use super::over_time::Choices;
 use super::scenarios::Scenario;
 use super::search::RunSearch;
@@ -107,6 +107,8 @@ pub(crate) struct Page {
     pub(crate) navigation: Navigation,
     /// Whether the page is a frame in another page, which has one fixed layout.
     pub(crate) is_embedded: bool,
+    /// That frame's link to what it shows now.
+    pub(crate) frame_link: Option<String>,
     /// The open drawer of the workbench.
     pub(crate) drawer: Option<Drawer>,
     /// The user's place in the story.
@@ -172,6 +174,7 @@ impl Default for Page {
             picked: None,
             navigation: Navigation::default(),
             is_embedded: false,
+            frame_link: None,
             drawer: None,
             story: Story::default(),
             finished: Rc::default(),
@@ -210,6 +213,7 @@ impl Page {
             (&Address::Gallery { shows_all }, false) => {
                 (Layout::Gallery { shows_all }, Origin::User)
             }
+            _ if address.is_read() => (Layout::Story, Origin::Link),
             (Address::Link(_), _) => (Layout::Workbench, Origin::Link),
             (Address::File, _) => (Layout::Workbench, Origin::File),
             _ => (Layout::Workbench, Origin::User),
@@ -221,6 +225,7 @@ impl Page {
             layout,
             origin,
             bare: (*address != Address::Bare || is_embedded).then_some(Layout::Workbench),
+            link: if address.is_read() { LinkState::Awaited } else { LinkState::Shown },
             ..Navigation::default()
         };
         Page { navigation, reading: Rc::new(reading), is_embedded, draft, theme, ..Page::default() }
@@ -312,16 +317,19 @@ impl Page {
             PageEvent::Watching => self.watch_recovery(),
             PageEvent::Scripted => self.scripted(),
             PageEvent::Drawer(drawer) => self.drawer = drawer,
-            PageEvent::Step(step) => self.story.go(step),
-            PageEvent::Missed(node) => self.story.missed = Some(node),
+            PageEvent::Story(event) => self.story.follow(event),
+            PageEvent::Look(look) => self.show_note(&look.clone().into(), &look.staging()),
+            PageEvent::Visiting(is_read) => self.visit(is_read),
+            PageEvent::FrameLink(link) => self.frame_link = Some(link),
             // A lesson's violations have opened a drawer, which the task does not need.
             PageEvent::Try(trial) => (self.story.trial, self.drawer) = (trial, None),
-            PageEvent::ShowCluster => self.story.shows_cluster = true,
-            PageEvent::Hint(count) => self.story.show_hint(count),
             PageEvent::Finished(names) => {
                 Rc::make_mut(&mut self.finished).extend(names.iter().cloned());
             }
-            PageEvent::Answer(answer) => self.story.answer = Some(answer),
+        }
+        // A frame has no workbench.
+        if self.is_embedded && self.scene.is_some() {
+            self.navigation.layout = Layout::Story;
         }
         self.leave_grid();
         self
@@ -345,7 +353,8 @@ impl Page {
         let shows_storage = match self.navigation.layout {
             Layout::Welcome => true,
             Layout::Workbench => self.inspected.tab.is_storage(),
-            Layout::Gallery { .. } | Layout::Course | Layout::Story => false,
+            Layout::Story => self.reads_run() && self.inspected.tab.is_storage(),
+            Layout::Gallery { .. } | Layout::Course => false,
         };
         let depth = scene.server.as_ref().filter(|depth| shows_storage && depth.storage.is_some());
         depth.and_then(|depth| scene.node(depth.node)).or_else(|| self.looked_at())
@@ -403,17 +412,18 @@ impl Page {
         let node = self.looked_at().map(|view| view.node);
         if self.navigation.layout == Layout::Welcome {
             let query = Inspected::new(Panel::Storage).query(node, self.engine);
-            return Selection { query, over_time: None, has_stages: true, is_by_hand: true };
+            return Selection { query, has_stages: true, is_by_hand: true, ..Selection::default() };
         }
-        let has_stages = self.navigation.layout == Layout::Workbench;
+        let has_stages = self.navigation.layout == Layout::Workbench || self.reads_run();
         let mut query = self.inspected.query(node, self.engine);
         query.message = self.shown_message();
-        query.has_extents = self.view() == Some(View::Servers);
+        query.has_extents = self.picture() == Some(View::Servers);
         query.has_storage &= self.view() != Some(View::OverTime);
         Selection {
             query,
             over_time: self.shows_over_time().then_some(self.over_time.dashed),
             has_stages,
+            hides_future: self.navigation.layout == Layout::Story,
             is_by_hand: has_stages && !self.navigation.is_scripted,
         }
     }

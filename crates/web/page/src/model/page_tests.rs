@@ -44,6 +44,8 @@ fn picture() -> ViewFrame {
         playback,
         action: sim_view::ActionView::default(),
         steps: None,
+        heading: sim_view::Heading::default(),
+        notes: None,
         crash_test: None,
         view,
     }

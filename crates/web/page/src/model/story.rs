@@ -1,23 +1,30 @@
-//! Tracks the user's position in a story, and selects the panels for each step.
+//! Tracks the user's position in a story or in the notes of a run, and selects the picture for each step.
 
 use std::rc::Rc;
 
 use sim_view::exercise::{ExerciseView, Verdict};
-use sim_view::{ChallengeView, HighlightView, NarrationView, Node, PagePick, TryView};
+use sim_view::{ChallengeView, NarrationView, Node, TryView};
 
 use super::address::Address;
-use super::inspected::{Panel, RecordPick};
-use super::layout::{Layout, Origin};
+use super::inspected::Panel;
+use super::layout::{Layout, LinkState, Origin};
 use super::page::Page;
 use super::scenarios::{Scenario, WITHOUT_BUG, named};
 use super::view_model::ViewModel;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(crate) struct Story {
     /// The step that is shown or is being approached, from 1; 0 is the story's description.
     pub(crate) step: u32,
     /// The step of the newest frame.
     pub(crate) reached: Option<u32>,
+    /// Whether that frame is after its step, and before the next.
+    pub(crate) is_between: bool,
+    /// Whether the user is still at the moment that a link's sender has described.
+    pub(crate) shows_summary: bool,
+    /// Whether the reader of a run lists its steps.
+    pub(crate) lists_steps: bool,
     /// The position of the user's answer to this step's question.
     pub(crate) answer: Option<usize>,
     /// The server that the user clicked instead of the one that the step asks for.
@@ -39,27 +46,67 @@ pub(crate) struct Trial {
     pub(crate) sequel: Option<Address>,
 }
 
+/// What the user does in the reader, a challenge or an exercise.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum StoryEvent {
+    /// Goes to a step of the story or to a note, counted from 1.
+    Step(u32),
+    /// Goes to another stage, step or mark of a run.
+    Moved,
+    /// Opens or closes the list of a run's steps.
+    ListSteps(bool),
+    /// Chooses an answer to the step's question.
+    Answer(usize),
+    /// Clicks another server than the step asks for.
+    Missed(Node),
+    /// Asks for the picture of an exercise.
+    ShowCluster,
+    /// Asks for the next of this many hints, or hides the hint.
+    Hint(Option<usize>),
+}
+
 impl Story {
+    pub(super) fn follow(&mut self, event: StoryEvent) {
+        self.shows_summary &= !matches!(event, StoryEvent::Step(_) | StoryEvent::Moved);
+        match event {
+            StoryEvent::Step(step) => self.go(step),
+            StoryEvent::Moved => {}
+            StoryEvent::ListSteps(is_open) => self.lists_steps = is_open,
+            StoryEvent::Answer(answer) => self.answer = Some(answer),
+            StoryEvent::Missed(node) => self.missed = Some(node),
+            StoryEvent::ShowCluster => self.shows_cluster = true,
+            StoryEvent::Hint(count) => self.show_hint(count),
+        }
+    }
+
     /// Returns whether the run has come to rest at the step.
     pub(crate) fn has_arrived(&self) -> bool {
         self.reached == Some(self.step)
     }
 
-    pub(super) fn go(&mut self, step: u32) {
+    fn go(&mut self, step: u32) {
         (self.step, self.answer, self.missed) = (step, None, None);
     }
 
     /// Shows the next of `count` hints, or hides the hint for `None`.
-    pub(super) fn show_hint(&mut self, count: Option<usize>) {
+    fn show_hint(&mut self, count: Option<usize>) {
         self.hint = count.and_then(|count| self.hints.checked_rem(count));
         self.hints += usize::from(self.hint.is_some());
     }
 }
 
 impl Page {
-    /// Returns the narration of the open run, unless another run is being opened.
+    /// Returns the story or the notes of the open run, unless another run is being opened.
     pub(crate) fn narration(&self) -> Option<&NarrationView> {
-        self.scene.as_ref().filter(|_| !self.navigation.is_loading)?.narration.as_deref()
+        let scene = self.scene.as_ref().filter(|_| !self.navigation.is_loading)?;
+        scene.narration.as_deref().or(scene.notes.as_deref())
+    }
+
+    /// Whether the reader shows a run by its steps, and no story or attempt.
+    pub(crate) fn reads_run(&self) -> bool {
+        self.navigation.layout == Layout::Story
+            && !self.navigation.is_loading
+            && self.scene.as_ref().is_some_and(|scene| !scene.is_guided())
     }
 
     /// Returns the attempt, if the open run is a challenge.
@@ -106,7 +153,7 @@ impl Page {
         self.picked.or_else(|| self.narration().filter(|_| is_at_step)?.message)
     }
 
-    /// Applies a frame. A run with narration gets the story layout, and loses it when an action ends the narration.
+    /// Applies a frame. A story gets the reader, and loses it when an action ends the story.
     pub(super) fn follow_story(&mut self, scene: &ViewModel) {
         if self.navigation.is_loading || scene.playback.span.is_passing {
             return;
@@ -122,46 +169,38 @@ impl Page {
                 if may_be_story { Layout::Story } else { self.navigation.layout };
             return;
         }
-        let Some(narration) = &scene.narration else {
-            if self.navigation.layout == Layout::Story {
-                self.go(Layout::Workbench);
-            }
-            return;
-        };
-        // An address can name a step after the last. The worker then stops at the last step.
-        self.story.step = self.story.step.min(narration.of);
-        let before = self.story.reached.replace(narration.number);
-        if before == Some(narration.number) {
-            return;
+        let has_screen = self.navigation.link == LinkState::Restored;
+        if has_screen {
+            self.navigation.link = LinkState::Shown;
         }
-        if may_be_story {
+        let told = scene.narration.as_ref().or(scene.notes.as_ref());
+        let was_story = self.scene.as_ref().is_some_and(|it| it.is_guided() && !it.is_outdated);
+        let needs_story = was_story || self.navigation.origin.story_name().is_some();
+        if told.is_none() && needs_story && self.navigation.layout == Layout::Story {
+            self.go(Layout::Workbench);
+        } else if told.is_some() && may_be_story {
             self.navigation.layout = Layout::Story;
         }
+        let (number, of) = told.map_or((0, 0), |told| (told.number, told.of));
+        // An address can name a step after the last. The worker then stops at the last step.
+        self.story.step = self.story.step.min(of);
+        let before = self.story.reached.replace(number);
+        let is_between = told.is_some_and(|told| told.is_between);
+        let was_between = std::mem::replace(&mut self.story.is_between, is_between);
+        if before == Some(number) && (is_between || !was_between) {
+            return;
+        }
         // The first frame of a story that an address opened is taken before the jump to its step.
-        if before.is_some() || may_be_story {
-            self.story.go(narration.number);
+        if before.is_some() || self.navigation.origin.story_name().is_none() {
+            self.story.go(number);
             self.picked = None;
         }
-        // A link that was shared from the workbench has its own selection.
-        let keeps_selection =
-            before.is_none() && self.navigation.layout != Layout::Story && !self.is_embedded;
-        if let Some(look) = narration.look.as_ref().filter(|_| !keeps_selection) {
-            self.point_at(look);
-            self.inspected.stage = narration.staging.stage;
-            self.inspected.record =
-                narration.staging.record.map(|(segment, offset)| RecordPick { segment, offset });
+        let told = told.filter(|_| self.navigation.layout == Layout::Story && !has_screen);
+        match told.and_then(|told| Some((told.look.as_ref()?, &told.staging))) {
+            Some((look, staging)) if scene.narration.is_some() => self.point_at(look, staging),
+            Some((look, staging)) => self.show_note(look, staging),
+            None => {}
         }
-    }
-
-    fn point_at(&mut self, look: &HighlightView) {
-        self.selected = Some(look.node);
-        if let Some(panel) = self.engine.panel_named(&look.panel) {
-            self.inspected.show(panel);
-        }
-        self.inspected.release();
-        (self.inspected.entry, self.inspected.key) = (look.index, look.key.clone());
-        self.inspected.page =
-            look.index.filter(|_| self.inspected.tab == Panel::Database).map(PagePick::Id);
     }
 }
 

@@ -47,7 +47,7 @@ impl Page {
     /// The notice about changes takes the place of a plain notice about the opening, so that no button moves.
     pub(super) fn note_unsaved(&mut self, unsaved: Unsaved) {
         let is_plain = match &self.opening {
-            Some(Opening::Link { differs, caption }) => !differs && caption.sentence.is_empty(),
+            Some(Opening::Link { differs, .. }) => !differs,
             Some(Opening::File(recovery)) => recovery.damaged.is_empty(),
             _ => false,
         };

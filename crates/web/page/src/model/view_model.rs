@@ -8,7 +8,7 @@ use sim_view::exercise::ExerciseView;
 use sim_view::invariant::Violation;
 use sim_view::{
     ActionView, Annotations, ChallengeView, ClientsView, ClusterView, Condition, CrashTestView,
-    DiagramView, ExpectationView, Extents, InvariantView, LogLine, LogView, MessageCard,
+    DiagramView, ExpectationView, Extents, Heading, InvariantView, LogLine, LogView, MessageCard,
     NarrationView, Node, NodeView, OverTimeView, Role, ServerView, SideView, StepsView,
     StorageView, Trail, View, WriteView,
 };
@@ -64,6 +64,9 @@ pub(crate) struct ViewModel {
     pub(crate) clients: Rc<ClientsView>,
     /// The story's text.
     pub(crate) narration: Option<Rc<NarrationView>>,
+    /// The notes on the steps, as the stops of a story.
+    pub(crate) notes: Option<Rc<NarrationView>>,
+    pub(crate) heading: Rc<Heading>,
     /// The attempt, if the run is a challenge.
     pub(crate) challenge: Option<Rc<ChallengeView>>,
     /// The attempt, if the run is an exercise.
@@ -144,6 +147,10 @@ impl ViewModel {
             steps: picture
                 .steps
                 .map(|now| keep(before.and_then(|scene| scene.steps.as_ref()), now)),
+            notes: picture
+                .notes
+                .map(|now| keep(before.and_then(|scene| scene.notes.as_ref()), now)),
+            heading: keep(before.map(|scene| &scene.heading), picture.heading),
             crash_test: picture
                 .crash_test
                 .map(|now| keep(before.and_then(|scene| scene.crash_test.as_ref()), *now)),
@@ -215,11 +222,13 @@ impl ViewModel {
             trail: None,
             action: Rc::default(),
             steps: None,
+            notes: None,
+            heading: Rc::default(),
             crash_test: None,
         }
     }
 
-    /// Returns the title of the story, challenge or exercise.
+    /// Returns the title of the story, challenge, exercise or run.
     pub(crate) fn title(&self) -> Option<&str> {
         let of_exercise = self.exercise.as_ref().map(|exercise| exercise.title.as_str());
         let of_story = self.narration.as_ref().map(|story| story.title.as_str());
@@ -228,6 +237,12 @@ impl ViewModel {
             .map(|challenge| challenge.title.as_str())
             .or(of_story)
             .or(of_exercise)
+            .or(Some(self.heading.title.as_str()).filter(|title| !title.is_empty()))
+    }
+
+    /// Whether the run is a story, a challenge or an exercise, whose scenario says what to show.
+    pub(crate) fn is_guided(&self) -> bool {
+        self.narration.is_some() || self.challenge.is_some() || self.exercise.is_some()
     }
 
     /// Whether the user follows a step: one just made, or one that is paused at a stage.
@@ -338,6 +353,8 @@ mod tests {
             playback: Playback::default(),
             action: sim_view::ActionView::default(),
             steps: None,
+            heading: Heading::default(),
+            notes: None,
             crash_test: None,
             view,
         }

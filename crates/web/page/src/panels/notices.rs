@@ -1,20 +1,21 @@
 //! Lines under the top bar: how the run was opened, trouble with storage, a long replay, a limit, a rejected action.
 
 use phrase::Say as _;
+use sim_view::Heading;
 use yew::prelude::*;
 
 use crate::actions::language::use_language;
 use crate::actions::{Actions, browser, crash_test, sessions};
 use crate::model::layout::{Layout, Recovery};
 use crate::model::page::{Page, PageEvent};
+use crate::model::view_model::ViewModel;
 use crate::panels::text::{ToHtml as _, with_code};
 use crate::words;
-use web_protocol::{Caption, Command, MemoryReason, Opening, Request, StorageStatus};
+use web_protocol::{Command, MemoryReason, Opening, Request, StorageStatus};
 
-use super::cards::invariants::first_violation;
 use super::focus::use_kept_focus;
-use super::narration::{narration, trial};
 use super::notice::{Button, Notice, Tone};
+use super::trial::trial;
 
 /// Draws the notices, one below the other.
 pub(crate) fn notices(actions: &Actions, page: &Page) -> Html {
@@ -33,7 +34,7 @@ pub(crate) fn notices(actions: &Actions, page: &Page) -> Html {
         });
     } else if !page.navigation.is_loading && !layout.is_list() {
         all.extend(page.storage.as_ref().map(|status| storage(actions, status)));
-        all.extend(page.announced_opening().map(|began| opening(actions, began, page)));
+        all.extend(page.opening.as_ref().map(|began| opening(actions, began, page)));
         if let Some(said) = &page.notice {
             let on_dismiss = actions.changing(|| PageEvent::NoticeRead);
             all.push(html! {
@@ -41,18 +42,16 @@ pub(crate) fn notices(actions: &Actions, page: &Page) -> Html {
             });
         }
     }
-    if let Some(scene) = &page.scene
-        && layout == Layout::Workbench
-    {
-        let story = || Some(narration(actions, scene.narration.as_ref()?, scene.playback.playing));
-        all.extend(page.story.trial.as_ref().map(|task| trial(actions, task)).or_else(story));
-        if let Some(percent) = scene.playback.replay_percent {
+    if let Some(scene) = &page.scene {
+        let is_workbench = layout == Layout::Workbench;
+        all.extend(page.story.trial.as_ref().filter(|_| is_workbench).map(|it| trial(actions, it)));
+        if let Some(percent) =
+            scene.playback.replay_percent.filter(|_| is_workbench || page.reads_run())
+        {
             all.push(replay(actions, percent, scene.playback.is_running_ahead));
         }
-        // A frame has no drawers.
-        all.extend(page.is_embedded.then(|| first_violation(actions, page, scene)).flatten());
-        if page.warns_of_deletion && matches!(page.storage, Some(StorageStatus::Persistent { .. }))
-        {
+        let is_saved = matches!(page.storage, Some(StorageStatus::Persistent { .. }));
+        if is_workbench && is_saved && page.warns_of_deletion {
             all.push(deletion_warning(actions));
         }
     }
@@ -113,7 +112,15 @@ fn deletion_warning(actions: &Actions) -> Html {
 }
 
 fn opening(actions: &Actions, opening: &Opening, page: &Page) -> Html {
-    let Some(said) = words::opening(opening, page.kind) else { return html! {} };
+    let said = words::opening(opening, page.kind);
+    // A run has its sender's words as its title, but a story has a title of its own.
+    let sent =
+        if let Opening::Link { caption, .. } = opening { caption.heading.as_ref() } else { None };
+    let is_guided = page.scene.as_ref().is_some_and(ViewModel::is_guided);
+    let sent = sent.filter(|sent| is_guided && **sent != Heading::default());
+    if said.is_none() && sent.is_none() {
+        return html! {};
+    }
     let tone = match opening {
         Opening::LinkRefused { .. } => Tone::Broken,
         Opening::Recovered(recovery) | Opening::File(recovery)
@@ -132,47 +139,27 @@ fn opening(actions: &Actions, opening: &Opening, page: &Page) -> Html {
         | Opening::Directories(_)
         | Opening::Waiting => Tone::Plain,
     };
-    // A story introduces itself.
-    let is_story = page.navigation.layout == Layout::Story;
-    let text = if let Opening::Link { caption, differs } = opening {
-        let said = (*differs || !is_story).then_some(said);
-        if said.is_none() && caption.title.is_empty() && caption.sentence.is_empty() {
-            return html! {};
-        }
-        html! { <>{ sender(caption) }{ said }</> }
-    } else {
-        said.into()
-    };
+    let text = html! { <>{ sent.map(sender) }{ said }</> };
     html! {
         <Notice {tone} {text} on_dismiss={actions.changing(|| PageEvent::OpeningRead)}>
-            if matches!(opening, Opening::Link { .. }) && !is_story {
-                <Button word={words::FROM_BEGINNING} onclick={actions.clicking(play_again)} />
-            } else if matches!(opening, Opening::Directories(booted) if booted.is_short) {
+            if matches!(opening, Opening::Directories(booted) if booted.is_short) {
                 <Button word={words::FORCE} onclick={actions.clicking(force)} />
             }
         </Notice>
     }
 }
 
-fn play_again(actions: &Actions) {
-    actions.go_to(0);
-    actions.send(Command::Play { speed: None });
-    actions.dispatch(PageEvent::OpeningRead);
-}
-
 /// Draws the words of a link's sender, set apart from the page's own.
-fn sender(Caption { title, sentence, .. }: &Caption) -> Html {
+fn sender(Heading { title, summary }: &Heading) -> Html {
     html! {
-        if !title.is_empty() || !sentence.is_empty() {
-            <span class="sender">
-                { words::SENDER_SAYS }
-                <bdi>
-                    <b>{ title }</b>
-                    { " " }
-                    { sentence }
-                </bdi>
-            </span>
-        }
+        <span class="sender">
+            { words::SENDER_SAYS }
+            <bdi>
+                <b>{ title }</b>
+                { " " }
+                { summary }
+            </bdi>
+        </span>
     }
 }
 

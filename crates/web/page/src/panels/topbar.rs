@@ -30,7 +30,7 @@ pub(crate) struct Props {
     layout: Option<Layout>,
     /// `etcd 3.4.34 · 3 servers`.
     cluster: Option<String>,
-    /// The saved cluster's name. The first one is "My cluster" until the user names it.
+    /// The saved cluster's name.
     name: Option<String>,
     storage: Option<StorageStatus>,
     unsaved: Rc<Unsaved>,
@@ -46,7 +46,10 @@ pub(crate) struct Props {
 }
 
 #[derive(PartialEq)]
+#[expect(clippy::struct_excessive_bools, reason = "each changes another part of the bar")]
 struct StoryKind {
+    /// Whether it is a run with steps, and no story.
+    is_run: bool,
     /// Whether it is the text in the editor.
     is_draft: bool,
     is_challenge: bool,
@@ -68,17 +71,15 @@ impl Props {
                 .filter(|_| !page.reading.covers() && page.navigation.bare.is_some()),
             cluster: scene
                 .map(|scene| cluster(scene.nodes.len() - scene.annotations.removed.len())),
-            name: page
-                .entry
-                .as_ref()
-                .filter(|it| it.number > 1 || !it.name.is_empty())
-                .map(words::name),
+            name: page.entry.as_ref().map(words::name),
             storage: page.storage.clone(),
             unsaved: page.unsaved.clone(),
             is_shared: page.is_shared(),
             title: scene.and_then(ViewModel::title).map(words::story_title).unwrap_or_default(),
             place: (story::list(page), lesson_number(page)),
             kind: StoryKind {
+                is_run: page.reads_run()
+                    || page.navigation.origin == Origin::Link && scene.is_none(),
                 is_draft: page.navigation.origin == Origin::Draft,
                 is_challenge: page.challenge().is_some() || page.exercise().is_some(),
                 is_fixed: page.challenge().is_some_and(|it| it.is_fixed),
@@ -148,6 +149,21 @@ fn of_story(
     props: &Props,
 ) -> (Vec<Html>, Vec<(Text, Callback<MouseEvent>)>) {
     let ((list, number), kind) = (&props.place, &props.kind);
+    let edit = kind
+        .is_draft
+        .then(|| (words::EDIT_STORY, actions.changing(|| PageEvent::Open(Card::Editor))));
+    if kind.is_run {
+        let title = if props.title.is_empty() {
+            props.cluster.clone().unwrap_or_default()
+        } else {
+            props.title.clone()
+        };
+        let start = vec![within("h1", "", within("bdi", "", title)), badge(engine, &props.bugs)];
+        return (
+            start,
+            edit.into_iter().chain([(words::SHARE, actions.running(Action::Share))]).collect(),
+        );
+    }
     let title = html! {
         <h1>
             if let Some(number) = number {
@@ -170,8 +186,7 @@ fn of_story(
         },
     ];
     let buttons = [
-        kind.is_draft
-            .then(|| (words::EDIT_STORY, actions.changing(|| PageEvent::Open(Card::Editor)))),
+        edit,
         (!kind.is_challenge)
             .then(|| (words::TO_WORKBENCH, actions.clicking(navigation::open_workbench))),
         Some((words::COPY_LINK, actions.clicking(story::copy_link))),
@@ -179,11 +194,9 @@ fn of_story(
     (start, buttons.into_iter().flatten().collect())
 }
 
-/// Draws the bar of a frame in another page: the title, and a link to the same run in the web app.
+/// Draws the bar of a frame in another page: the title, and a link to what it shows in the web app.
 pub(crate) fn of_frame(page: &Page) -> Html {
     let scene = page.scene.as_ref();
-    let hash =
-        page.address().filter(|it| matches!(it, Address::Story { .. })).map(|it| it.to_string());
     html! {
         <header class="top framed" key="top">
             if let Some(title) = scene.and_then(ViewModel::title) {
@@ -192,7 +205,7 @@ pub(crate) fn of_frame(page: &Page) -> Html {
             { scene.map(|scene| badge(EngineText::of(page.engine), &scene.bugs)) }
             <a
                 class="brand"
-                href={browser::full_address(hash)}
+                href={browser::full_address(story::frame_fragment(page))}
                 target="_blank"
                 title={words::FULL_PAGE.spoken()}
             >

@@ -25,6 +25,7 @@ mod labels;
 mod layout;
 mod logs;
 mod message;
+pub(crate) mod notes;
 pub(crate) mod over_time;
 mod pictures;
 pub(crate) mod play;

@@ -282,11 +282,6 @@ pub(crate) fn source_label(label: &str) -> &str {
     looked_up("source", label)
 }
 
-/// Which comment of a scenario it is.
-pub(crate) fn told(number: u32, of: u32) -> String {
-    format!(" {number}/{of} ")
-}
-
 #[cfg(test)]
 mod tests {
     use sim::scenario::Line;

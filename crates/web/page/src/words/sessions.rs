@@ -25,7 +25,7 @@ pub(crate) const OTHER_SESSIONS: Text = text!("Saved clusters");
 
 /// A session that has no name.
 pub(crate) fn unnamed(number: u32) -> String {
-    said!("Cluster {number}")
+    if number == 1 { super::MINE.to_string() } else { said!("Cluster {number}") }
 }
 
 /// Returns a session's display name.

@@ -15,7 +15,7 @@ pub(crate) const SAVE_TEXT: Text = text!(
 );
 pub(crate) const SHARE_TITLE: Text = text!("Share this run");
 pub(crate) const SHARE_TEXT: Text = text!(
-    "The link contains every action of the run. It opens paused at this time, with the same server, tab and console. Nothing is uploaded."
+    "The link contains every action of the run. It opens paused at this time, with the same server and picture. Nothing is uploaded."
 );
 pub(crate) const SHARE_WAIT: Text = text!("Making the link…");
 pub(crate) const SHARE_REFUSED: Text = text!("This run cannot be shared as a link:");
@@ -27,6 +27,7 @@ pub(crate) const ORIGINAL_TEXT: Text =
 pub(crate) const CAPTION_TITLE: Text = text!("Title");
 pub(crate) const CAPTION_SENTENCE: Text = text!("What to look at");
 pub(crate) const FROM_BEGINNING: Text = text!("Play from the beginning");
+pub(crate) const FROM_FIRST_NOTE: Text = text!("Start at the first note");
 pub(crate) const SENDER_SAYS: Text = text!("From the sender: ");
 pub(crate) const LINK: Text = text!("Link");
 pub(crate) const MARKDOWN: Text = text!("Markdown");

@@ -121,10 +121,10 @@ pub(crate) fn opening(opening: &Opening, kind: RunKind) -> Option<String> {
         | Opening::Continued
         | Opening::Changed { .. }
         | Opening::Resumed
+        | Opening::Link { differs: false, .. }
         | Opening::Waiting => None,
         Opening::Recovered(recovery) | Opening::File(recovery) => Some(recovered(recovery)),
         Opening::Directories(booted) => Some(booted.said.to_string()),
-        Opening::Link { differs: false, .. } => Some(said!("This is a shared run.")),
         Opening::Link { differs: true, .. } => Some(said!(
             "Another version of Quorarium made this link. The replay differs from the run that was shared."
         )),

@@ -36,7 +36,10 @@ impl Persistence {
     /// Notes a command that comes from the user.
     pub(crate) fn note_user_command(&mut self, command: &Command) {
         if command.acts()
-            || matches!(command, Command::Ask(_, Request::Branch(..) | Request::EditSteps(..)))
+            || matches!(
+                command,
+                Command::Ask(_, Request::Branch(..) | Request::EditSteps(..) | Request::Title(_))
+            )
         {
             self.at_risk = self.at_risk.max(AtRisk::Changes);
         }

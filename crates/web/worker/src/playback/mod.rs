@@ -4,7 +4,7 @@
 //! an event can also enter a task's line or answer the console. It knows nothing of steps, storage or the page.
 //!
 //! - The clock is never before the last event of the displayed world.
-//! - While playing, the clock passes neither an open question nor the limits of its [`Pacing`].
+//! - While playing, the clock passes neither the end of an animation nor the limits of its [`Pacing`].
 //! - A turn that runs out of time moves the clock back to the events, so a busy world plays slower and never blocks.
 //! - *Play* and *Pause* during a seek take effect when it arrives.
 //! - A seek's request is handed back exactly once: on arrival, on cancelling, or when another seek replaces it.
@@ -15,9 +15,9 @@ mod pace;
 mod playhead;
 mod rerun;
 mod seek;
-mod story;
 #[cfg(test)]
 mod tests;
+mod travel;
 
 use sim::world::World;
 use sim_tools::timeline::{BranchId, Timeline};
@@ -25,17 +25,13 @@ use web_protocol::{RequestId, Span, Speed};
 
 pub(crate) use self::limits::Growth;
 pub use self::limits::Limits;
-pub(crate) use self::mode::Until;
 use self::mode::{Mode, Play};
 pub(crate) use self::pace::Pace;
 use self::playhead::Playhead;
 pub(crate) use self::rerun::Rerun;
 pub(crate) use self::seek::{Entrance, Goal};
-use self::story::Story;
+use self::travel::Travel;
 use crate::position::{EventId, Position as _, Time};
-
-/// The speedup for idle periods on the way to a stop.
-const QUIET_PACE: u32 = 10;
 
 /// A timeline of worlds, and the user's position in it.
 pub struct Player {
@@ -44,9 +40,9 @@ pub struct Player {
     mode: Mode,
     /// Whether the speed that the user chose last is *Auto*.
     chose_auto: Option<bool>,
-    /// How the run played when the user left the latest event.
-    at_newest: Option<Until>,
-    story: Story,
+    /// Whether the run played when the user left the latest event.
+    plays_at_newest: bool,
+    travel: Option<Travel>,
     /// The time of the scenario's `end` line, or 0.
     end: Time,
     /// The requests of seeks that another one has replaced.
@@ -69,10 +65,10 @@ impl Player {
         Player {
             playhead: Playhead::at(world.time(), Speed::DEFAULT),
             timeline: Timeline::new(world),
-            mode: Mode::of(is_playing.then_some(Until::Question)),
+            mode: Mode::of(is_playing),
             chose_auto: None,
-            at_newest: None,
-            story: Story::default(),
+            plays_at_newest: false,
+            travel: None,
             end,
             superseded: Vec::new(),
         }
@@ -151,19 +147,15 @@ impl Player {
 
     // ---- play and pause ----
 
-    /// Returns where playing pauses, or `None` for a paused run. A seek has the value that follows it.
-    pub(crate) fn until(&self) -> Option<Until> {
-        self.mode.until()
-    }
-
-    /// Plays, or pauses for `None`.
-    pub(crate) fn set_until(&mut self, until: Option<Until>) {
-        self.mode.set(until);
-    }
-
     /// Whether the page shows the run as playing.
     pub fn is_playing(&self) -> bool {
-        self.until().is_some()
+        self.mode.is_playing()
+    }
+
+    /// Plays or pauses, and ends an animation where it is.
+    pub(crate) fn set_playing(&mut self, is_playing: bool) {
+        self.travel = None;
+        self.mode.set(is_playing);
     }
 
     /// Whether the last turn ran out of time before it reached the clock.
@@ -173,28 +165,26 @@ impl Player {
 
     /// Whether a wait for a timer is passing in real time.
     pub(crate) fn is_skipping(&self) -> bool {
-        matches!(self.mode, Mode::Playing(Play { is_quick: true, until: Until::Question, .. }))
+        self.is_hurrying() && !self.is_travelling()
     }
 
     pub(crate) fn play(&mut self) {
-        self.story.end_animation();
-        self.set_until(Some(Until::Question));
+        self.set_playing(true);
     }
 
     /// Pauses at the displayed time.
     pub fn pause(&mut self) {
-        self.story.end_animation();
-        self.set_until(None);
+        self.set_playing(false);
     }
 
     // ---- speed ----
 
-    /// Selects a fixed speed, which also replaces the pace of a story's animation.
+    /// Selects a fixed speed, which also replaces the pace of an animation.
     pub(crate) fn choose_speed(&mut self, speed: Speed) {
         if speed.den > 0 {
             self.playhead.set_speed(speed);
             self.chose_auto = Some(false);
-            self.story.end_animation();
+            self.travel = None;
         }
     }
 
@@ -213,7 +203,7 @@ impl Player {
 
     /// Returns the current pace, or `None` if the selected speed applies.
     pub(crate) fn pace(&self, pacing: Pacing) -> Option<Pace> {
-        pacing.to_stage.or(self.story.pace())
+        pacing.to_stage.or(self.travel.as_ref().map(|travel| travel.pace))
     }
 
     // ---- a turn ----
@@ -227,11 +217,9 @@ impl Player {
     /// Advances the clock of a playing run by some real time, but not past the next forced pause.
     pub(crate) fn advance(&mut self, elapsed_ns: u64, pacing: Pacing) {
         let Mode::Playing(play) = self.mode else { return };
-        let to_stop = play.until == Until::Stop;
         let pace = self.pace(pacing);
         let limits = [
-            self.next_question(),
-            if to_stop { self.next_stop() } else { None },
+            self.travel_end(),
             pacing.known_until,
             pace.and_then(|pace| pace.end).map(|end| end.max(self.playhead.now())),
             self.end_ahead(pacing),
@@ -241,7 +229,6 @@ impl Player {
         match pace {
             Some(pace) => self.playhead.advance_at(pace.speed(self.timeline.shown()), elapsed_ns),
             None if !is_quick => self.playhead.advance(elapsed_ns),
-            None if to_stop => (0..QUIET_PACE).for_each(|_| self.playhead.advance(elapsed_ns)),
             None => self.playhead.advance_at(Speed { num: 1, den: 1 }, elapsed_ns),
         }
         if let Some(limit) = limits.into_iter().flatten().min()
@@ -261,7 +248,6 @@ impl Player {
         let Speed { num, den } = self.selected_speed();
         match self.pace(pacing) {
             Some(pace) => pace.hurries(self.shown()),
-            None if self.until() == Some(Until::Stop) => self.shown().is_quiet(),
             None => pacing.is_by_hand && num < den && self.shown().waits_for_timer(),
         }
     }
@@ -269,23 +255,18 @@ impl Player {
     /// Whether the clock or the seek has an event to run. In a paused run, none is due.
     pub(crate) fn is_next_due(&self) -> bool {
         match &self.mode {
-            Mode::Seeking(seek) => self.is_ahead(seek) && self.question_before(seek).is_none(),
-            Mode::Playing(_) => self.has_event_before(self.playhead.now().plus(1)),
+            Mode::Seeking(seek) => self.is_ahead(seek),
+            Mode::Playing(_) => {
+                self.has_event_before(self.playhead.now().plus(1)) && !self.is_at_destination()
+            }
             Mode::Paused => false,
         }
     }
 
-    /// Ends the events of a turn: pauses at a stop or a question, and keeps the clock with the events. `stops` is the
-    /// count at the start of the turn.
-    pub(crate) fn end_events(&mut self, is_finished: bool, stops: usize) {
-        if let Mode::Playing(play) = self.mode {
-            let is_at_stop = play.until == Until::Stop && self.stops() > stops;
-            if is_finished && (is_at_stop || self.is_asked()) {
-                self.mode = Mode::Paused;
-                self.story.resume_with(play.until);
-            } else {
-                self.mode = Mode::Playing(Play { is_behind: !is_finished, ..play });
-            }
+    /// Ends the events of a turn, and keeps the clock with them.
+    pub(crate) fn end_events(&mut self, is_finished: bool) {
+        if let Mode::Playing(play) = &mut self.mode {
+            play.is_behind = !is_finished;
         }
         if self.is_behind() || self.shown().time() > self.playhead.now() {
             self.reset_clock();
@@ -297,10 +278,9 @@ impl Player {
         if end == Some(self.clock()) {
             self.pause();
         }
-        self.animate(elapsed_ns);
-        match &mut self.mode {
-            Mode::Seeking(seek) => seek.count_turn(),
-            Mode::Paused | Mode::Playing(_) => self.forget_later_guesses(),
+        self.end_travel_in_time(elapsed_ns);
+        if let Mode::Seeking(seek) = &mut self.mode {
+            seek.count_turn();
         }
     }
 }

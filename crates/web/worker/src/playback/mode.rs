@@ -10,18 +10,8 @@ pub(super) enum Mode {
     Seeking(Box<Seek>),
 }
 
-/// Where playing pauses automatically.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Until {
-    /// Only at a question of the story.
-    Question,
-    /// At the story's next stop.
-    Stop,
-}
-
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Play {
-    pub(super) until: Until,
     /// The last turn ran out of time before it reached the clock.
     pub(super) is_behind: bool,
     /// This turn has nothing visible, so time is fast-forwarded.
@@ -29,27 +19,24 @@ pub(super) struct Play {
 }
 
 impl Mode {
-    /// Playing, or paused for `None`.
-    pub(super) fn of(until: Option<Until>) -> Mode {
-        until.map_or(Mode::Paused, |until| {
-            Mode::Playing(Play { until, is_behind: false, is_quick: false })
-        })
+    pub(super) fn of(is_playing: bool) -> Mode {
+        if is_playing { Mode::Playing(Play::default()) } else { Mode::Paused }
     }
 
-    /// Plays, or pauses for `None`. A seek in progress finishes first.
-    pub(super) fn set(&mut self, until: Option<Until>) {
+    /// Plays or pauses. A seek in progress finishes first.
+    pub(super) fn set(&mut self, is_playing: bool) {
         match self {
-            Mode::Seeking(seek) => seek.then = until,
-            Mode::Paused | Mode::Playing(_) => *self = Mode::of(until),
+            Mode::Seeking(seek) => seek.plays_after = is_playing,
+            Mode::Paused | Mode::Playing(_) => *self = Mode::of(is_playing),
         }
     }
 
-    /// Returns the playback mode, which for a seek is the mode that follows it.
-    pub(super) fn until(&self) -> Option<Until> {
+    /// For a seek, this is about the mode that follows it.
+    pub(super) fn is_playing(&self) -> bool {
         match self {
-            Mode::Paused => None,
-            Mode::Playing(play) => Some(play.until),
-            Mode::Seeking(seek) => seek.then,
+            Mode::Paused => false,
+            Mode::Playing(_) => true,
+            Mode::Seeking(seek) => seek.plays_after,
         }
     }
 
@@ -59,7 +46,7 @@ impl Mode {
 
     /// Ends a seek where it is, and returns it.
     pub(super) fn take_seek(&mut self) -> Option<Box<Seek>> {
-        let then = Mode::of(self.seek()?.then);
+        let then = Mode::of(self.seek()?.plays_after);
         if let Mode::Seeking(seek) = std::mem::replace(self, then) { Some(seek) } else { None }
     }
 }

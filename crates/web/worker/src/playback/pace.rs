@@ -1,5 +1,5 @@
-//! Sets the speed on the way to the next moment that has a sentence: a stage of an action, a stop of a story, or the
-//! end of a turn in a challenge.
+//! Sets the speed on the way to the next moment that has a sentence: a stage of an action, or the end of a
+//! [travel](super::travel).
 //!
 //! Each of them is found by running ahead, and is then approached at a [`Pace`], in place of the speed that the user has
 //! selected. Time in which only timers run takes at most two seconds.
@@ -52,12 +52,7 @@ impl Pace {
     }
 
     /// Plays a way without stages in a real time within `length_ns`. If that allows, a message takes 0.6 s.
-    pub(super) fn along(
-        way: &Way,
-        world: &World,
-        length_ns: &RangeInclusive<u64>,
-        end: Option<Time>,
-    ) -> Pace {
+    pub(super) fn along(way: &Way, world: &World, length_ns: &RangeInclusive<u64>) -> Pace {
         let latency = &world.spec().latency;
         let message_ns = latency.low_ns.midpoint(latency.high_ns).max(1_000);
         let busy_ns =
@@ -67,7 +62,11 @@ impl Pace {
         let planned_ns = (busy_ns + quiet_ns).max(1);
         let real_ns = planned_ns.clamp(*length_ns.start(), *length_ns.end());
         let speed = |virtual_ns, share_ns: u64| ratio(virtual_ns, share_ns * real_ns / planned_ns);
-        Pace { speed: speed(way.busy_ns, busy_ns), quiet: Some(speed(way.quiet_ns, quiet_ns)), end }
+        Pace {
+            speed: speed(way.busy_ns, busy_ns),
+            quiet: Some(speed(way.quiet_ns, quiet_ns)),
+            end: None,
+        }
     }
 
     /// Whether this world is in a quiet time that has its own speed.

@@ -10,7 +10,7 @@ use sim::world::World;
 use sim_tools::timeline::{Branch, BranchId, Wanted};
 use web_protocol::{RUN_EVENTS_MAX, RequestId};
 
-use super::mode::{Mode, Until};
+use super::mode::Mode;
 use super::{Player, Rerun};
 use crate::position::{EventId, Position as _, Time};
 
@@ -25,8 +25,6 @@ pub(crate) enum Goal {
     Look,
     /// Showing its target's time, and not the last event before it.
     Exactly(Time),
-    /// Running some events. Like the next two, it ends early at a story's question.
-    Events,
     /// Running until there is a marker after this event. The number of markers would not do, since it has a limit.
     MarkAfter(EventId),
     /// Running until this server's loop leaves this iteration.
@@ -35,6 +33,8 @@ pub(crate) enum Goal {
     Undo,
     /// Entering the step that begins at its target.
     Step(usize, Entrance),
+    /// Showing a note: its step, and its position among that step's notes.
+    Note(usize, usize),
     /// Running the load that the user has started. Cancelling the seek stops the load.
     SteadyLoad,
     /// Running the lines and loads that are left.
@@ -63,8 +63,8 @@ pub(super) struct Seek {
     /// Where the replay began, as in [`Player::progress`].
     start: u64,
     turns: u32,
-    /// Set if the user pressed *Play* during the seek.
-    pub(super) then: Option<Until>,
+    /// Whether the user pressed *Play* during the seek.
+    pub(super) plays_after: bool,
 }
 
 /// What the user saw before a seek.
@@ -72,7 +72,7 @@ struct Departure {
     /// The displayed world, unless it was the latest.
     earlier: Option<World>,
     clock: Time,
-    until: Option<Until>,
+    is_playing: bool,
 }
 
 impl Seek {
@@ -141,7 +141,7 @@ impl Player {
 
     pub(crate) fn run_events(&mut self, id: RequestId, count: u32) {
         let event = self.event().plus(count.min(RUN_EVENTS_MAX).into());
-        self.seek(Some(id), event.into(), Goal::Events);
+        self.look_for(Some(id), event);
     }
 
     pub(crate) fn seek_next_mark(&mut self) {
@@ -171,20 +171,20 @@ impl Player {
             return Rc::clone(&seek.departure);
         }
         let earlier = self.is_earlier().then(|| self.shown().clone());
-        Rc::new(Departure { earlier, clock: self.clock(), until: self.until() })
+        Rc::new(Departure { earlier, clock: self.clock(), is_playing: self.is_playing() })
     }
 
     fn set_out(&mut self, id: Option<RequestId>, target: Wanted, goal: Goal, from: Rc<Departure>) {
         let (start, _) = self.progress(&target, &goal);
         self.leave_position();
-        let seek = Seek { id, target, goal, departure: from, start, turns: 0, then: None };
+        let seek = Seek { id, target, goal, departure: from, start, turns: 0, plays_after: false };
         self.mode = Mode::Seeking(Box::new(seek));
         self.reset_clock();
     }
 
     /// Pauses before the user goes elsewhere, and remembers whether the run played.
     pub(crate) fn leave_position(&mut self) {
-        self.at_newest = self.until().or(self.at_newest);
+        self.plays_at_newest |= self.is_playing();
         self.give_up_seek();
         self.pause();
     }
@@ -194,7 +194,8 @@ impl Player {
         self.timeline.look_at_newest();
         self.reset_clock();
         self.give_up_seek();
-        self.mode = Mode::of(self.at_newest.take());
+        self.mode = Mode::of(std::mem::take(&mut self.plays_at_newest));
+        self.travel = None;
     }
 
     // ---- on the way ----
@@ -206,9 +207,9 @@ impl Player {
             Goal::TurnOf(node, turns) => self.turns_of(node) != turns,
             Goal::Look
             | Goal::Exactly(_)
-            | Goal::Events
             | Goal::Undo
             | Goal::Step(..)
+            | Goal::Note(..)
             | Goal::SteadyLoad
             | Goal::Rest
             | Goal::Branch(..)
@@ -219,16 +220,6 @@ impl Player {
 
     fn turns_of(&self, node: Node) -> Option<u64> {
         Some(self.shown().machines().get(node.index())?.server()?.turns())
-    }
-
-    /// Returns the time of the question that ends a seek before its next event.
-    pub(super) fn question_before(&self, seek: &Seek) -> Option<Time> {
-        if !matches!(seek.goal, Goal::Events | Goal::MarkAfter(_) | Goal::TurnOf(..)) {
-            return None;
-        }
-        let asked = self.next_question()?;
-        let is_next = self.shown().next_event_ns().is_none_or(|next_ns| Time(next_ns) > asked);
-        (is_next && self.is_ahead(seek)).then_some(asked)
     }
 
     /// Returns how much of a seek is done, once it has taken long enough to notice.
@@ -262,10 +253,7 @@ impl Player {
     /// Ends a seek that has reached its target or has no event left, and returns its request and its goal.
     pub(crate) fn arrive(&mut self, is_finished: bool) -> Option<(Option<RequestId>, Goal)> {
         let seek = self.mode.seek().filter(|seek| is_finished || !self.is_ahead(seek))?;
-        if let Some(asked) = self.question_before(seek) {
-            self.set_clock(asked);
-            self.story.resume_with(Until::Stop);
-        } else if let Goal::Exactly(time) = seek.goal {
+        if let Goal::Exactly(time) = seek.goal {
             self.set_clock(time);
         } else if let Wanted::Stop(number) = seek.target
             && let Some(at_ns) = self.shown().stop_ns(number)
@@ -288,7 +276,7 @@ impl Player {
             None => self.timeline.look_at_newest(),
         }
         self.set_clock(departure.clock.max(self.shown().time()));
-        self.mode = Mode::of(departure.until);
+        self.mode = Mode::of(departure.is_playing);
         id
     }
 
@@ -303,7 +291,7 @@ impl Player {
 
     /// Forgets the branch that was open before, and returns the request of a seek in it.
     pub(crate) fn leave_branch(&mut self) -> Option<RequestId> {
-        self.at_newest = None;
+        self.plays_at_newest = false;
         self.end_seek()?.0
     }
 }

@@ -16,12 +16,11 @@ fn paused(lines: &str) -> Player {
 
 /// Takes a turn of at most this many events, and returns the request of a seek that has arrived.
 fn turn(player: &mut Player, pacing: Pacing, events: u32) -> Option<RequestId> {
-    let stops = player.stops();
     player.advance(TURN_NS, pacing);
     let is_finished =
         (0..events).any(|_| !player.is_next_due() || player.timeline.step().is_none());
     let arrived = player.arrive(is_finished);
-    player.end_events(is_finished, stops);
+    player.end_events(is_finished);
     player.end_turn(TURN_NS, None);
     assert!(player.clock() >= player.shown().time(), "the clock is never before the world");
     arrived?.0
@@ -33,16 +32,16 @@ fn whole_turn(player: &mut Player) -> Option<RequestId> {
 
 #[test]
 fn play_and_pause_during_a_seek_take_effect_on_arrival() {
-    for until in [Some(Until::Stop), None] {
+    for plays in [true, false] {
         let mut player = paused("");
         player.look_for(Some(1), EventId(70));
         player.play();
-        player.set_until(until);
+        player.set_playing(plays);
         assert!(player.is_seeking());
         assert_eq!(whole_turn(&mut player), Some(1));
         assert_eq!(
-            (player.event(), player.is_seeking(), player.until()),
-            (EventId(70), false, until)
+            (player.event(), player.is_seeking(), player.is_playing()),
+            (EventId(70), false, plays)
         );
     }
 }
@@ -83,15 +82,13 @@ fn only_a_long_seek_reports_its_progress() {
 }
 
 #[test]
-fn the_clock_stops_at_a_question_until_it_is_answered() {
-    let mut player = paused("250ms ask 'Why?' yes no\n9s end");
-    player.play();
-    (0..9).for_each(|_| _ = whole_turn(&mut player));
-    assert_eq!((player.clock(), player.is_playing()), (Time(250_000_000), false));
-    player.predict(Some(2));
-    assert!(!player.is_playing(), "there are only two answers");
-    player.predict(Some(1));
-    assert_eq!(player.until(), Some(Until::Question));
+fn an_animation_pauses_at_its_destination() {
+    let mut player = paused("");
+    let time = Time(3 * SECOND_NS);
+    player.go_to_time(time, Goal::Exactly(time), true);
+    let clocks: Vec<Time> = (0..30).map(|_| (whole_turn(&mut player), player.clock()).1).collect();
+    assert!(clocks[5] < time && clocks.iter().all(|clock| *clock <= time), "{clocks:?}");
+    assert_eq!((player.clock(), player.is_playing(), player.is_seeking()), (time, false, false));
 }
 
 #[test]

@@ -169,7 +169,7 @@ impl Run {
 
     /// Whether the user reads the steps of a scenario or a link, and has not changed this branch.
     pub(super) fn is_original(&self) -> bool {
-        let is_read = self.screen.selection.is_by_hand && self.has_list();
+        let is_read = self.screen.selection.is_by_hand && self.has_list() && !self.is_narrated();
         let is_unchanged = self.world().is_scripted()
             && self.list.planned().is_empty()
             && !self.commentary().is_edit();

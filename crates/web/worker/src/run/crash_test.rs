@@ -13,7 +13,6 @@ use sim_tools::viewer::Viewer;
 use web_protocol::{Caption, CrashTestAct, CrashTestLink, Refusal};
 
 use super::Run;
-use crate::playback::Until;
 
 /// A crash test that the user looks at.
 pub(super) struct OpenTest {
@@ -22,8 +21,8 @@ pub(super) struct OpenTest {
     chosen: Option<CellId>,
     /// The run of the selected cell. Each has its own viewer, because a viewer caches what it has read from a disk.
     shown: Option<(crash_test::Run, Viewer)>,
-    /// How the user's run played before the test.
-    resumes: Option<Until>,
+    /// Whether the user's run played before the test.
+    resumes: bool,
 }
 
 impl OpenTest {
@@ -54,7 +53,9 @@ impl Run {
             CrashTestAct::Open(options) => {
                 let subject = match (&self.crash_test, self.list.preview(&self.player)) {
                     (Some(open), _) => Ok(open.test.subject().clone()),
-                    (None, Some(preview)) if !self.is_narrated() => Subject::of_preview(preview),
+                    (None, Some(preview)) if self.has_list() || !self.is_narrated() => {
+                        Subject::of_preview(preview)
+                    }
                     (None, _) => Subject::of_timeline(self.timeline(), 1),
                 };
                 self.open_crash_test(subject, &options, None);
@@ -67,7 +68,7 @@ impl Run {
             }
             CrashTestAct::Close => {
                 if let Some(open) = self.crash_test.take() {
-                    self.player.set_until(open.resumes);
+                    self.player.set_playing(open.resumes);
                 }
             }
         }
@@ -88,7 +89,7 @@ impl Run {
         options: &CrashOptions,
         chosen: Option<CellId>,
     ) {
-        let resumes = self.crash_test.take().map_or(self.player.until(), |open| open.resumes);
+        let resumes = self.crash_test.take().map_or(self.player.is_playing(), |open| open.resumes);
         match subject.and_then(|subject| CrashTest::new(subject, options)) {
             Ok(test) => {
                 self.crash_test = Some(Box::new(OpenTest { test, chosen, shown: None, resumes }));
@@ -97,7 +98,7 @@ impl Run {
             }
             Err(why) => {
                 self.remarks.refusal = Some(why);
-                self.player.set_until(resumes);
+                self.player.set_playing(resumes);
             }
         }
     }

@@ -43,12 +43,12 @@ impl Run {
         // After a change, the same number can be another step, unless the open form names it.
         let is_current = self.list.fits_form(&act).unwrap_or(branch == self.branch() && is_shown);
         match act {
-            StepsAct::Close => self.list.set_form(None),
+            StepsAct::Close => self.set_form(None),
             _ if !is_current => {
                 return Some(refusal(id, say!("The steps have changed meanwhile. Try again.")));
             }
             StepsAct::Change(change) => {
-                let keeps_form = self.list.has_form()
+                let keeps_form = matches!(self.list.form(), Some(StepsForm::Step(_)))
                     && matches!(change, StepChange::Commands(..) | StepChange::Stage(..));
                 let edit = Edit::new(self.list.steps(), change);
                 let started = edit.and_then(|edit| self.start_rerun(id, edit, keeps_form));
@@ -59,13 +59,10 @@ impl Run {
             StepsAct::OpenSettings => {
                 self.open_form(Some(StepsForm::Settings(settings(&self.world().spec().initial()))));
             }
-            StepsAct::Note(step, text) => {
-                if !self.is_edited && self.is_original() && !self.player.is_seeking() {
-                    self.run_to_last_stage();
-                }
-                self.is_edited = true;
-                self.journal.commentary_mut(self.branch()).set_note(self.list.steps(), step, &text);
-            }
+            StepsAct::AddNote(step, look) => self.add_note(step, look),
+            StepsAct::OpenNote(step, nth) => self.open_note(step, nth),
+            StepsAct::Note(words) => self.write_note(&words),
+            StepsAct::MoveNote(look) => self.move_note(look),
             StepsAct::Switch => self.open_counterpart(),
         }
         Some((id, Ok(Answer::Done)))
@@ -73,7 +70,7 @@ impl Run {
 
     fn open_form(&mut self, form: Option<StepsForm>) {
         self.player.pause();
-        self.list.set_form(form);
+        self.set_form(form);
     }
 
     fn open_step_form(&mut self, step: usize) {

@@ -74,7 +74,7 @@ impl Run {
         let mut view = self.staged_view();
         self.show_crashed(&mut view);
         view.cluster.now_ns = self.player.clock().0.max(view.cluster.now_ns);
-        view.cluster.narration = self.player.narration();
+        view.cluster.narration = self.shown().narrate(self.player.clock().0);
         if let Some(game) = self.game() {
             game.attempt.show(&mut view);
         }
@@ -86,8 +86,8 @@ impl Run {
             view.cluster.messages.clear();
             view.cluster.losses.clear();
         }
-        // A story must not give away what comes next.
-        if view.diagram.is_some() && self.player.is_earlier() && view.cluster.narration.is_none() {
+        if view.diagram.is_some() && self.player.is_earlier() && !self.screen.selection.hides_future
+        {
             let whole = diagram(self.world());
             if whole.since_ns <= view.cluster.now_ns {
                 view.diagram = Some(whole);
@@ -105,6 +105,8 @@ impl Run {
             playback: self.playback(stalled),
             action: self.action_view(),
             steps: self.has_list().then(|| self.steps_view()),
+            heading: self.commentary().heading.clone(),
+            notes: self.list.narration(&self.player, self.commentary()),
             crash_test: self.crash_test_view(),
             view,
         };
@@ -164,6 +166,7 @@ impl Run {
         let with_effect = |it| Comparison { effect: self.effect(Dashed::Original, None), ..it };
         StepsView {
             can_change: self.kind.rules().is_editable,
+            can_note: !self.is_narrated(),
             comparison: view.comparison.map(with_effect),
             counterpart: self.counterpart(),
             ..view
@@ -248,8 +251,9 @@ impl Run {
 
     /// Finds the stop that a line of the scenario belongs to. There is none if the run opens in the workbench.
     pub(crate) fn stop_at_line(&self, line: u32) -> Answer {
-        let stop = u32::try_from(self.world().step_at_line(line)).ok();
-        Answer::Stop(if self.is_narrated() || self.is_attempt() { stop } else { None })
+        let is_story = self.is_narrated() || self.is_attempt();
+        let stop = is_story.then(|| self.world().step_at_line(line)).or(self.note_at_line(line));
+        Answer::Stop(stop.and_then(|stop| stop.try_into().ok()))
     }
 
     /// Makes the next frame and the next transcript complete, for a page that has shown another run.
@@ -263,7 +267,7 @@ impl Run {
 
     /// Returns the run as the text of a scenario.
     pub fn text(&self) -> String {
-        self.scenario().to_string()
+        self.with_notes(self.scenario()).to_string()
     }
 
     /// Returns the fingerprint as 16 hexadecimal digits.
@@ -280,7 +284,7 @@ pub fn story_stop(text: &str, number: u32) -> Result<Answer, Refusal> {
         && run.run_event()
     {}
     let at_ns = run.shown().stop_ns(number as usize);
-    let stop = at_ns.and_then(|at_ns| run.shown().narrate(at_ns, &[]));
+    let stop = at_ns.and_then(|at_ns| run.shown().narrate(at_ns));
     let stop = stop.ok_or_else(|| say!("the story does not reach step {number}"))?;
     let node = stop.look.as_ref().map(|look| look.node);
     let query = Query { node, has_storage: true, stage: stop.staging.stage, ..Query::default() };

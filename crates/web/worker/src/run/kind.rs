@@ -7,6 +7,7 @@ use phrase::{Phrase, Say as _, say, text};
 use sim::scenario::{Action, Line, Move, Scenario, Statement};
 use sim::world::World;
 use sim_tools::challenge;
+use sim_tools::steps::{Groups, NoteLine};
 use sim_tools::timeline::Branch;
 use terminal::exercise;
 use web_protocol::{Answer, ExerciseAct, Refusal, RequestId, RunKind, Speed};
@@ -39,12 +40,25 @@ impl Run {
 
     /// Opens a scenario: a challenge after its moves, and any other paused at its beginning.
     pub fn open(scenario: &Scenario) -> Result<Run, Phrase> {
+        Run::with_groups(scenario, Groups::default())
+    }
+
+    /// Like [`Run::open`], where some lines are known to be one step.
+    pub(super) fn with_groups(scenario: &Scenario, groups: Groups) -> Result<Run, Phrase> {
         match &scenario.challenge {
             Some(challenge) if challenge.shell.is_some() => {
-                Ok(Run::of_terminal(RunKind::Exercise, exercise::Attempt::new(scenario)?))
+                let attempt = exercise::Attempt::new(scenario)?;
+                Ok(Run::of_terminal(RunKind::Exercise, attempt).titled(scenario))
             }
             Some(challenge) => Run::of_moves(scenario, challenge.moves.clone(), false, false),
-            None => Ok(Run::of_scenario(scenario)),
+            None => {
+                let mut silent = scenario.clone();
+                let notes = NoteLine::take_all(&mut silent);
+                let mut run = Run::of_scenario(&silent);
+                *run.journal.groups_mut(run.branch()) = groups;
+                run.read_notes(notes);
+                Ok(run)
+            }
         }
     }
 
@@ -53,7 +67,13 @@ impl Run {
         let has_end = scenario.lines.iter().any(|line| matches!(line.statement, Statement::End(_)));
         let end = Time(if has_end { scenario.ends_ns() } else { 0 });
         let player = Player::new(World::of_scenario(scenario), end, false);
-        Run { console: Console::of_scenario(), ..Run::of(RunKind::Scenario, player) }.visited()
+        let run = Run { console: Console::of_scenario(), ..Run::of(RunKind::Scenario, player) };
+        run.titled(scenario).visited()
+    }
+
+    fn titled(mut self, scenario: &Scenario) -> Run {
+        self.journal.commentary_mut(self.branch()).heading = scenario.title_and_summary();
+        self
     }
 
     /// Opens the terminal with copies of the user's files.
@@ -136,7 +156,7 @@ impl Run {
         is_animated: bool,
     ) -> Result<Run, Phrase> {
         let attempt = challenge::Attempt::new(scenario, &moves, is_fixed).map_err(|it| it.say())?;
-        let mut run = Run::of_scenario(&attempt.run);
+        let mut run = Run::of_scenario(&attempt.run).titled(scenario);
         run.player.show_turn(Time(attempt.turn_ns), Time(attempt.run.ends_ns()), is_animated);
         let mut scenario = scenario.clone();
         if let Some(challenge) = &mut scenario.challenge {
@@ -183,6 +203,7 @@ impl Run {
     fn replace(&mut self, run: Run) {
         let old = std::mem::replace(self, run);
         self.screen.follow(&old.screen);
+        self.journal.commentary_mut(self.branch()).heading = old.commentary().heading.clone();
         self.growth = old.growth;
     }
 

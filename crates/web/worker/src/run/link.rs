@@ -1,4 +1,4 @@
-//! Makes links to the displayed point in time. A link has the run's scenario, its groups and notes, and what the
+//! Makes links to the displayed point in time. A link has the run's scenario with its notes, its groups, and what the
 //! sender saw. It has nothing that the sender has taken out of the run, unless the sender asks for the original.
 
 use base64::Engine as _;
@@ -6,7 +6,8 @@ use base64::engine::general_purpose::STANDARD_NO_PAD;
 use phrase::{Phrase, Say as _, say};
 use sim::link::Link;
 use sim::scenario::{Line, Scenario, Statement};
-use sim_tools::steps::{Commentary, Group, Groups};
+use sim::view::Heading;
+use sim_tools::steps::{Commentary, Group, Groups, NoteLine};
 use web_protocol::{Answer, Caption, Refusal};
 
 use super::Run;
@@ -25,14 +26,21 @@ enum Original {
 impl Run {
     /// Opens a link's run, which then seeks to the link's point in time. Also returns what the sender has added.
     pub fn of_link(link: &Link) -> Result<(Run, Caption), Phrase> {
-        let mut run = Run::open(&link.scenario)?;
         let mut caption = Caption::decode(&link.view);
-        if !Caption::is_in(&link.view) && !run.is_narrated() {
-            // `quorarium link` adds no caption. A story shows its title anyway.
-            caption.title = Caption::titled(link.scenario.title().unwrap_or_default()).title;
+        // If the groups cannot be read, each line is a step.
+        let bytes = STANDARD_NO_PAD.decode(std::mem::take(&mut caption.groups)).unwrap_or_default();
+        let (groups, rest) = postcard::take_from_bytes::<Vec<Group>>(&bytes).unwrap_or_default();
+        let mut run = Run::with_groups(&link.scenario, Groups::from(groups))?;
+        let commentary = run.journal.commentary_mut(run.branch());
+        commentary.add_linked(&postcard::from_bytes::<Commentary>(rest).unwrap_or_default());
+        let Heading { title, summary } = caption.heading.clone().unwrap_or_default();
+        for (own, sent) in
+            [(&mut commentary.heading.title, title), (&mut commentary.heading.summary, summary)]
+        {
+            if !sent.is_empty() {
+                *own = sent;
+            }
         }
-        run.restore_caption(&caption);
-        caption.groups.clear();
         // The moves of a challenge say where its link opens.
         if !run.is_attempt() {
             run.player.look_for(None, EventId(link.moment));
@@ -42,15 +50,17 @@ impl Run {
 
     /// Shows what a link's sender saw, once the run has reached the link's point in time.
     pub fn show_linked(&mut self, caption: &Caption) {
+        self.update_steps();
         if caption.plays {
-            if !self.is_attempt() {
+            if self.is_narrated() || self.commentary().has_notes() {
+                self.go_to_stop(1, false);
+            } else if !self.is_attempt() {
                 self.player.look_for(None, EventId(0));
                 self.play(None);
             }
             return;
         }
         if !self.is_narrated() {
-            self.update_steps();
             if let Some(time) = self.list.open_linked(&self.player, caption.stage) {
                 self.player.set_clock(time);
             }
@@ -58,30 +68,21 @@ impl Run {
                 self.open_linked_crash_test(test);
             }
         }
+        if let Some(number) = caption.note {
+            self.choose_note(number);
+        }
         // Several stops can share an event.
         if let Some(stop) = caption.step() {
             self.player.go_to_stop(stop, false);
         }
     }
 
-    /// Takes the groups and the commentary of a link. If they cannot be read, each line is a step.
-    pub fn restore_caption(&mut self, caption: &Caption) {
-        let bytes = STANDARD_NO_PAD.decode(&caption.groups).unwrap_or_default();
-        let branch = self.branch();
-        let (groups, rest) = postcard::take_from_bytes::<Vec<Group>>(&bytes).unwrap_or_default();
-        *self.journal.groups_mut(branch) = Groups::from(groups);
-        let commentary = self.journal.commentary_mut(branch);
-        *commentary = postcard::from_bytes::<Commentary>(rest).unwrap_or_default().for_link();
-        commentary.title.clone_from(&caption.title);
-        commentary.summary.clone_from(&caption.sentence);
-    }
-
     fn encode_groups(&self, original: Original) -> String {
         let groups = self.commentary().groups_for_link(self.journal.groups(self.branch()));
         let groups = groups.as_slice();
         let commentary = match original {
-            Original::Omitted => self.commentary().for_link().without_left_out(),
-            Original::Included => self.commentary().for_link(),
+            Original::Omitted => Commentary::default(),
+            Original::Included => self.commentary().left_out_for_link(),
         };
         let bytes = match groups {
             _ if commentary != Commentary::default() => {
@@ -128,16 +129,17 @@ impl Run {
     }
 
     fn share_run(&self, screen: &str, original: Original) -> Result<String, Refusal> {
+        let notes = self.list.narration(&self.player, self.commentary());
         let mut caption = Caption {
             screen: screen.to_owned(),
             stage: self.list.shown_place(&self.player),
+            note: notes.filter(|it| !it.is_between).map(|it| it.number as usize),
             groups: self.encode_groups(original),
             ..Caption::default()
         };
-        // The page shows these words only above the list.
-        if self.has_list() {
-            caption.title.clone_from(&self.commentary().title);
-            caption.sentence.clone_from(&self.commentary().summary);
+        if self.is_narrated() || self.is_attempt() {
+            let own = &self.commentary().heading;
+            caption.heading = (*own != self.scenario().title_and_summary()).then(|| own.clone());
         }
         self.link_with(caption.encode(), original)
     }
@@ -153,9 +155,10 @@ impl Run {
         }
         let fingerprint = (!self.is_attempt()).then(|| self.shown().fingerprint());
         let event = if self.is_attempt() { 0 } else { event };
+        let scenario = self.with_notes(self.whole_scenario());
         let link = match original {
-            Original::Omitted => Link::new(self.whole_scenario(), event, fingerprint, view),
-            Original::Included => Link::verbatim(self.whole_scenario(), event, fingerprint, view),
+            Original::Omitted => Link::new(scenario, event, fingerprint, view),
+            Original::Included => Link::verbatim(scenario, event, fingerprint, view),
         };
         link.encode().map_err(|error| Refusal::Link { message: error.say() })
     }
@@ -166,12 +169,16 @@ pub(super) fn not_replayable() -> Refusal {
     Refusal::NotPossible { message }
 }
 
-/// Adds a caption to a link.
-pub fn captioned(link: &str, caption: Caption) -> Result<Answer, Refusal> {
-    let link = Link::decode(link).and_then(|link| {
-        let Caption { screen, crash_test, stage, groups, .. } = Caption::decode(&link.view);
-        Link { view: Caption { screen, crash_test, stage, groups, ..caption }.encode(), ..link }
-            .encode()
+/// Gives a link the sender's words, and says whether it plays.
+pub fn captioned(link: &str, Caption { heading, plays, .. }: Caption) -> Result<Answer, Refusal> {
+    let link = Link::decode(link).and_then(|mut link| {
+        let mut caption = Caption { plays, ..Caption::decode(&link.view) };
+        if NoteLine::is_story(&link.scenario) || link.scenario.challenge.is_some() {
+            caption.heading = heading.filter(|own| *own != link.scenario.title_and_summary());
+        } else if let Some(heading) = heading {
+            link.scenario.set_title_and_summary(&Heading::new(&heading.title, &heading.summary));
+        }
+        Link { view: caption.encode(), ..link }.encode()
     });
     link.map(Answer::Link).map_err(|error| Refusal::Link { message: error.say() })
 }

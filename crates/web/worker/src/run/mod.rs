@@ -11,6 +11,7 @@
 //! | `action` | presses a button, or types a line |
 //! | `terminal`, `past_read` | types a shell line, or reads at an earlier time |
 //! | `edit`, `branches` | changes the steps, or opens another branch |
+//! | `notes` | writes a title or a note, or reads the notes |
 //! | `crash_test` | tests the last action |
 //! | `frame`, `over_time`, `link` | looks at the run, or shares it |
 
@@ -23,6 +24,7 @@ mod kind;
 mod link;
 mod live;
 mod navigate;
+mod notes;
 mod over_time;
 mod past_read;
 #[cfg(test)]
@@ -58,6 +60,8 @@ pub struct Run {
     console: Console,
     /// What the user has added beside the worlds: the transcript, the groups of lines, and the notes.
     pub journal: Journal,
+    /// The numbers of the lines that had the notes, if the run was opened from a scenario.
+    note_lines: Vec<u32>,
     screen: Screen,
     remarks: Remarks,
     growth: Growth,
@@ -87,6 +91,7 @@ impl Run {
             list: StepList::default(),
             console: Console::default(),
             journal: Journal::default(),
+            note_lines: Vec::new(),
             screen: Screen::default(),
             remarks: Remarks::default(),
             growth: Growth::default(),
@@ -150,12 +155,14 @@ impl Run {
 
     /// Whether the speed is *Auto*.
     fn is_auto(&self) -> bool {
-        self.has_stages() && self.player.chose_auto().unwrap_or(self.screen.selection.is_by_hand)
+        self.has_stages()
+            && !self.player.is_travelling()
+            && self.player.chose_auto().unwrap_or(self.screen.selection.is_by_hand)
     }
 
-    /// Whether the user sees the list of steps. A story has its stops instead.
+    /// Whether the user sees the list of steps.
     fn has_list(&self) -> bool {
-        self.has_stages() && self.kind.rules().is_listed && self.world().narration().is_none()
+        self.has_stages() && self.kind.rules().is_listed
     }
 
     fn steps_shown(&self) -> Shown {

@@ -66,6 +66,8 @@ impl Run {
             self.update_steps();
             let at = self.list.enter(&self.player, index, entrance);
             self.go_to_stage(at);
+        } else if let Goal::Note(step, nth) = *goal {
+            self.show_note(step, nth);
         }
     }
 
@@ -88,11 +90,12 @@ impl Run {
         match self.list.way(&self.player, to) {
             Some(Way::Stage(at)) => self.go_to_stage(at),
             Some(Way::Step(index, entrance, begins)) => {
-                self.list.set_form(None);
+                self.set_form(None);
                 let before =
                     if begins > Time(0) { begins.minus(1).into() } else { EventId(0).into() };
                 self.steer(|player| player.seek(None, before, Goal::Step(index, entrance)));
             }
+            Some(Way::Note(step, nth)) => self.go_to_note(step, nth, false),
             None => {}
         }
     }
@@ -101,13 +104,18 @@ impl Run {
     pub(crate) fn is_entering_step(&self) -> bool {
         matches!(
             self.player.goal(),
-            Some(Goal::Step(..) | Goal::Branch(_, Some(_)) | Goal::Edit(_))
+            Some(Goal::Step(..) | Goal::Note(..) | Goal::Branch(_, Some(_)) | Goal::Edit(_))
         ) && self.player.replay_percent().is_none()
     }
 
     /// Goes to a stage of the open step, and pauses there.
     fn go_to_stage(&mut self, at: usize) {
         let Some((event, time)) = self.list.visit(at) else { return };
+        self.go_near(event, time);
+    }
+
+    /// Goes to an event of the open step, and pauses there.
+    pub(super) fn go_near(&mut self, event: EventId, time: Time) {
         self.remarks.forget_time();
         self.remarks.forget_task();
         self.player.leave_position();
@@ -170,9 +178,9 @@ impl Run {
     pub(crate) fn undo(&mut self) {
         match self.undone_time() {
             Some(time) if !self.list.is_waiting() => {
-                let then = self.player.until();
+                let is_playing = self.player.is_playing();
                 self.steer(|player| player.seek(None, Wanted::from(time.minus(1)), Goal::Undo));
-                self.player.set_until(then);
+                self.player.set_playing(is_playing);
             }
             Some(_) | None => self.end_task(),
         }

@@ -108,10 +108,12 @@ fn the_console_has_the_commands_of_the_scenario_once_and_not_those_of_the_user()
 }
 
 #[test]
-fn a_then_question_stops_free_play() {
+fn a_then_question_is_reached_from_the_step_before_it() {
     let text = "cluster etcd nodes=3\n0s when leader note a\nthen note b\nthen ask c x y\n9s end\n";
     let mut run = Run::of_scenario(&Scenario::parse(text).unwrap());
-    run.play(Some(Speed { num: 10, den: 1 }));
-    settle(&mut run);
+    for number in 1..=3 {
+        run.player.go_to_stop(number, true);
+        settle(&mut run);
+    }
     assert_eq!(shown(&mut run).0.answers, ["x", "y"]);
 }

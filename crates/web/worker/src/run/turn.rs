@@ -72,7 +72,6 @@ impl Run {
         self.enter_due_lines();
         let elapsed_ns = if self.waits_at_reload(elapsed_ns) { 0 } else { elapsed_ns };
         self.follow_step();
-        let stops = self.player.stops();
         let pacing = self.pacing();
         let end = self.player.end_ahead(pacing);
         if self.is_rolling() && !self.screen.is_beside_behind(self.player.clock()) {
@@ -83,7 +82,7 @@ impl Run {
         while !is_finished && !out_of_time() {
             is_finished = self.look(&mut replies);
         }
-        self.player.end_events(is_finished, stops);
+        self.player.end_events(is_finished);
         self.follow_step();
         if self.is_auto() && self.is_rolling() {
             self.list.hold_reached_stage(&self.player, self.steps_shown());
@@ -125,16 +124,14 @@ impl Run {
 
     /// Runs the next event if it is due, and returns whether more may follow in this turn.
     fn run_due_event(&mut self) -> bool {
-        let stops = self.shown().stops(self.shown().now_ns());
         if !self.is_next_due() || !self.run_event() {
             return false;
         }
-        let is_at_stop = self.player.has_reached_stop(stops);
         let ends_quiet = self.player.is_hurrying() && !self.player.can_hurry(self.pacing());
         if ends_quiet {
             self.player.reset_clock();
         }
-        !is_at_stop && !ends_quiet
+        !ends_quiet
     }
 
     fn is_next_due(&self) -> bool {

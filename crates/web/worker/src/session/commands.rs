@@ -6,7 +6,7 @@ use sim::view::{Task, TaskOptions};
 use sim_tools::timeline::{BranchId, Wanted};
 use web_protocol::{
     Answer, BranchAct, Command, ConsoleAnswer, ConsoleLine, Event, MemoryReason, Opening, Refusal,
-    Request, RequestId, StepsAct,
+    Request, RequestId, Speed, StepsAct,
 };
 
 use super::{Output, Session};
@@ -41,18 +41,14 @@ impl Session {
             Command::DeclineOffer => run.decline_offer(),
             Command::Undo => run.undo(),
             Command::CrashTest(act) => run.change_crash_test(act),
-            Command::Play { speed } => self.play_with(&|run| run.play(speed)),
-            Command::PlayToStop => self.play_with(&|run| run.steer(Player::play_to_stop)),
-            Command::Predict { answer } => {
-                self.play_with(&|run| run.steer(|player| player.predict(answer)));
-            }
+            Command::Play { speed } => self.play(speed),
             Command::Pause => run.pause_after_action(),
             Command::AutoSpeed => run.choose_auto(),
             Command::FixedSpeed(speed) => run.steer(|player| player.choose_speed(speed)),
             Command::Rest(is_resting) => self.is_resting = is_resting,
             Command::Go(to) => run.go(to),
             Command::GoToStop { number, is_animated } => {
-                run.steer(|player| player.go_to_stop(number as usize, is_animated));
+                run.go_to_stop(number as usize, is_animated);
             }
             Command::SeekTime { at_ns } => run.steer(|player| player.seek_time(Time(at_ns))),
             Command::NextMark => run.steer(Player::seek_next_mark),
@@ -91,6 +87,10 @@ impl Session {
             Request::Perform { line, seen } => self.perform(id, &line, seen),
             Request::Task(task, options) => self.start(id, &task, &options),
             Request::EditSteps(branch, act) => self.edit_steps(id, branch, act),
+            Request::Title(heading) => {
+                run.set_heading(&heading);
+                self.answer(vec![(id, Ok(Answer::Done))]);
+            }
             Request::Branch(branch, act) => self.branch(id, branch, act),
             Request::Moves { lines, is_fixed, is_animated } => {
                 self.attempt(id, &|run| run.play_moves(&lines, is_fixed, is_animated));
@@ -252,9 +252,9 @@ impl Session {
     // ---- playback ----
 
     /// Playing also makes a store that has failed try again.
-    fn play_with(&mut self, play: &dyn Fn(&mut Run)) {
+    fn play(&mut self, speed: Option<Speed>) {
         self.run.decline_offer();
-        play(&mut self.run);
+        self.run.play(speed);
         self.persistence.try_again();
         self.send_status();
     }

@@ -14,11 +14,19 @@ use crate::reply::refusal;
 impl Session {
     pub(super) fn must_defer(&self, command: &Command) -> bool {
         if self.deferred.is_empty() {
-            // A move starts from the stage that the move before it reaches.
-            let is_early = matches!(command, Command::Go(_)) && self.run.is_entering_step();
-            // A note must reach the branch that a change is about to open.
-            let follows_change = matches!(command, Command::Ask(_, Request::EditSteps(..)))
-                && self.run.is_rerunning();
+            // A move starts from the stage that the move before it reaches, and a note is about that stage.
+            let is_early = matches!(
+                command,
+                Command::Go(_)
+                    | Command::Ask(
+                        _,
+                        Request::EditSteps(_, StepsAct::AddNote(..) | StepsAct::MoveNote(_))
+                    )
+            ) && self.run.is_entering_step();
+            // A note or a title must reach the branch that a change is about to open.
+            let follows_change =
+                matches!(command, Command::Ask(_, Request::EditSteps(..) | Request::Title(_)))
+                    && self.run.is_rerunning();
             return is_early || follows_change || command.acts() && self.run.player().is_seeking();
         }
         // Commands keep their order, except those that end the wait. *Play* makes a failed store try again.
@@ -58,7 +66,10 @@ impl Session {
     pub(super) fn cancel_seek(&mut self, why: Text) {
         let mut replies = Vec::from_iter(self.run.cancel_seek(why));
         let is_note = |command: &Command| {
-            matches!(command, Command::Ask(_, Request::EditSteps(_, StepsAct::Note(..))))
+            matches!(
+                command,
+                Command::Ask(_, Request::EditSteps(_, StepsAct::Note(_)) | Request::Title(_))
+            )
         };
         let (notes, others): (_, VecDeque<_>) = self.deferred.drain(..).partition(is_note);
         self.deferred = notes;

@@ -73,6 +73,8 @@ pub struct Session {
     deferred: VecDeque<Command>,
     /// The link that stands for the run in the browser's history.
     pub link: Option<String>,
+    /// The name of the cluster in the file that the run comes from, if it has one.
+    pub file_name: String,
     outputs: Vec<Output>,
 }
 
@@ -102,6 +104,7 @@ impl Session {
             cadence: Cadence::default(),
             deferred: VecDeque::new(),
             link: None,
+            file_name: String::new(),
             outputs: Vec::new(),
         }
     }
@@ -109,6 +112,12 @@ impl Session {
     /// Returns the session's run.
     pub fn run(&self) -> &Run {
         &self.run
+    }
+
+    /// Returns the name for a file or a saved copy of a run in memory, which may be empty.
+    pub fn name(&self) -> String {
+        let title = &self.run.commentary().heading.title;
+        if self.file_name.is_empty() { title } else { &self.file_name }.clone()
     }
 
     /// Returns the session's run mutably.

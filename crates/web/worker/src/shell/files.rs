@@ -5,7 +5,7 @@ use std::io::{self, BufReader, BufWriter};
 use js_sys::{Array, Uint8Array};
 use wasm_bindgen::prelude::*;
 use web_store::file::FileError;
-use web_sys::{Blob, FileReaderSync};
+use web_sys::{Blob, File, FileReaderSync};
 
 /// Each block is a request to the browser.
 const BLOCK_BYTES: usize = 4 << 20;
@@ -17,10 +17,10 @@ pub(super) fn writer() -> BufWriter<Blocks> {
     BufWriter::with_capacity(BLOCK_BYTES, Blocks(Array::new()))
 }
 
-/// Returns what was written as one file.
-pub(super) fn finish(writer: BufWriter<Blocks>) -> Result<Blob, FileError> {
+/// Returns what was written as one file, which has the name of its cluster.
+pub(super) fn finish(writer: BufWriter<Blocks>, name: &str) -> Result<Blob, FileError> {
     let Blocks(blocks) = writer.into_inner().map_err(io::IntoInnerError::into_error)?;
-    Ok(Blob::new_with_blob_sequence(&blocks).map_err(failed)?)
+    Ok(File::new_with_blob_sequence(&blocks, name).map_err(failed)?.into())
 }
 
 impl io::Write for Blocks {

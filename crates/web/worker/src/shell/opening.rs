@@ -20,7 +20,7 @@ use crate::session::Session;
 use crate::welcome::{FIRST_VISIT, welcome};
 use web_protocol::{
     Answer, Booted, Caption, Command, Entry, Event, Limit, MemoryReason, Opening, Refusal,
-    RequestId, RunId, RunKind, Source, StorageStatus,
+    RequestId, RunId, Source, StorageStatus,
 };
 use web_store::lock::Ask;
 use web_store::{Backlog, StoreError, Stored, file, registry};
@@ -105,7 +105,8 @@ impl Shell {
         boots: Option<Booted>,
     ) -> Result<Answer, Refusal> {
         let file = self.files.borrow_mut().remove(&id).expect("the command comes with its file");
-        let Revived { run, recovery, .. } = read_file(files::reader(file), self.room_bytes())?;
+        let (Revived { run, recovery, .. }, name) =
+            read_file(files::reader(file), self.room_bytes())?;
         let mut run = run.visited();
         self.park().await;
         if boots.is_some() {
@@ -114,7 +115,9 @@ impl Shell {
             run.steer(|player| player.look_for(None, started));
         }
         let opening = boots.map_or(Opening::File(recovery), Opening::Directories);
-        self.stage(Session::new(run, MemoryReason::Visiting), opening);
+        let mut session = Session::new(run, MemoryReason::Visiting);
+        session.file_name = name;
+        self.stage(session, opening);
         Ok(Answer::Done)
     }
 
@@ -247,7 +250,7 @@ impl Shell {
     pub(super) async fn keep(self: &Rc<Self>) -> Result<Answer, Refusal> {
         let entry = match self.memory_reason() {
             Some(MemoryReason::Deleted) => self.entry.borrow().clone(),
-            why => new_entry(&self.title(why)),
+            _ => new_entry(&self.title()),
         };
         let store = self.new_store(entry).await?;
         self.session.borrow_mut().iter_mut().for_each(Session::save_as_copy);
@@ -256,16 +259,9 @@ impl Shell {
         Ok(Answer::Done)
     }
 
-    /// Returns the name for a copy of the current run. The default cluster's heading is no name.
-    fn title(&self, why: Option<MemoryReason>) -> String {
-        let session = self.session.borrow();
-        let Some(run) = session.as_ref().map(Session::run) else { return String::new() };
-        let title = run.commentary().title.clone();
-        let is_default = run.kind() == RunKind::Welcome || why == Some(MemoryReason::NoStorage);
-        if !title.is_empty() || is_default {
-            return title;
-        }
-        run.world().recorded().title().unwrap_or_default().to_owned()
+    /// Returns the name for a copy of the current run.
+    pub(super) fn title(&self) -> String {
+        self.session.borrow().as_ref().map(Session::name).unwrap_or_default()
     }
 
     /// Starts a new stored session, or an in-memory session if storage is unavailable. With `forgets`, it replaces the
@@ -378,12 +374,12 @@ fn world_of(welcome: &str) -> World {
     World::of_scenario(&scenario)
 }
 
-/// Decodes a session file.
-fn read_file(file: impl std::io::Read, bytes_max: u64) -> Result<Revived, Phrase> {
-    let records = file::unpack(file, bytes_max).map_err(|error| error.say())?;
+/// Decodes a session file, and returns the name of its cluster too.
+fn read_file(file: impl std::io::Read, bytes_max: u64) -> Result<(Revived, String), Phrase> {
+    let (records, name) = file::unpack(file, bytes_max).map_err(|error| error.say())?;
     let stored = Stored::from_records(records).map_err(|damage| damage.say())?;
     let stored = stored.ok_or(text!("the file is empty"))?;
-    revive(stored).map_err(|error| error.say())
+    Ok((revive(stored).map_err(|error| error.say())?, name))
 }
 
 /// Creates a session for an empty store.

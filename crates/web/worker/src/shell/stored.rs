@@ -127,7 +127,8 @@ impl Shell {
                 let database = Database::open_existing(&name, Durability::Relaxed).await;
                 let start = |count| Packer::new(files::writer(), count);
                 let packer = database.map_err(failed)?.stream(start, Packer::add).await;
-                let file = packer.map_err(failed)?.finish().and_then(files::finish);
+                let file = packer.map_err(failed)?.finish(&entry.name);
+                let file = file.and_then(|it| files::finish(it, &entry.name));
                 return self.attach(request, file);
             }
             SessionAct::Delete => {

@@ -10,6 +10,7 @@
 //! - A request for all rows waits until their outcomes are known.
 
 mod hold_back;
+mod notes;
 mod plan;
 mod rows;
 mod stages;
@@ -25,6 +26,7 @@ use sim_tools::steps::{Migration, Steps};
 use web_protocol::{Move, RequestId};
 
 pub(crate) use self::hold_back::hold_back;
+use self::notes::Cursor;
 use self::plan::Plan;
 pub(crate) use self::plan::PlannedLine;
 use self::stages::OpenStep;
@@ -47,6 +49,7 @@ pub(crate) struct StepList {
     /// The value of `opened` when the user has asked to list the steps from another one on, and that step.
     listed: Option<(u32, usize)>,
     form: Option<StepsForm>,
+    cursor: Cursor,
     /// The requests for all rows.
     requests: Vec<RequestId>,
     /// The replay that finds the original outcomes of an edit of 0.9.0.
@@ -72,6 +75,8 @@ pub(crate) enum Way {
     Stage(usize),
     /// To a step that begins at this time, and must be opened there.
     Step(usize, Entrance, Time),
+    /// To a note of a step.
+    Note(usize, usize),
 }
 
 impl StepList {
@@ -223,6 +228,7 @@ impl StepList {
         let (reached, stages) = self.stage_counts(player);
         match to {
             Move::Stage(at) => Some(Way::Stage(at)),
+            Move::Note(step, nth) => Some(Way::Note(step, nth)),
             Move::Step(index) => self.way_into(player, index, Entrance::First),
             Move::Next if reached < stages => Some(Way::Stage(reached)),
             Move::Next => self.way_into(player, self.next(player), Entrance::First),

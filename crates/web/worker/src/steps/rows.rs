@@ -38,8 +38,6 @@ impl StepList {
             has_previous: reached > 1 || self.previous(player).is_some(),
             has_next: reached < stages || next < count,
             branch: player.branch(),
-            title: commentary.title.clone(),
-            summary: commentary.summary.clone(),
             comparison: self.steps.comparison(player.timeline(), commentary, is_known),
             form: self.form.clone(),
             ..StepsView::default()
@@ -48,23 +46,26 @@ impl StepList {
 
     // ---- forms ----
 
-    pub(crate) fn has_form(&self) -> bool {
-        self.form.is_some()
+    pub(crate) fn form(&self) -> Option<&StepsForm> {
+        self.form.as_ref()
     }
 
     pub(crate) fn set_form(&mut self, form: Option<StepsForm>) {
         self.form = form;
     }
 
-    /// If an act fills in the open form of a step, returns whether it is about that step.
+    /// If an act fills in the form of a step or a note, returns whether that form is open.
     pub(crate) fn fits_form(&self, act: &StepsAct) -> Option<bool> {
-        let Some(StepsForm::Step(form)) = &self.form else { return None };
-        let (StepsAct::Note(step, _)
-        | StepsAct::Change(StepChange::Stage(step, _) | StepChange::Commands(step, _))) = act
-        else {
-            return None;
-        };
-        Some(form.step == *step)
+        match (&self.form, act) {
+            (form, StepsAct::Note(_) | StepsAct::MoveNote(_)) => {
+                Some(matches!(form, Some(StepsForm::Note(..))))
+            }
+            (
+                Some(StepsForm::Step(form)),
+                StepsAct::Change(StepChange::Stage(step, _) | StepChange::Commands(step, _)),
+            ) => Some(form.step == *step),
+            _ => None,
+        }
     }
 
     // ---- outcomes ----

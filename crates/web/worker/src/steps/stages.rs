@@ -52,6 +52,11 @@ impl OpenStep {
         }
     }
 
+    /// Returns the [place](Stage::place) of the stage that the user has gone to last.
+    pub(super) fn chosen(&self) -> Option<usize> {
+        self.progress.chosen
+    }
+
     /// Returns the number of stages up to an event.
     fn happened(&self, event: EventId) -> usize {
         self.preview.stages.partition_point(|stage| stage.event_id() <= event)

@@ -169,7 +169,7 @@ impl Tab {
                 }
                 Output::Write { slice, attempt } => self.pending.push_back((slice, attempt)),
                 Output::File { id, slice } => {
-                    let file = file::pack(&slice, Vec::new()).expect("memory takes any file");
+                    let file = file::pack(&slice, "", Vec::new()).expect("memory takes any file");
                     self.replies.insert(id, Ok(Answer::File(file)));
                 }
             }

@@ -173,70 +173,18 @@ cluster etcd nodes=3 seed=7 tick=20ms
 ";
 
 #[test]
-fn a_question_stops_time_until_it_is_answered() {
+fn a_question_waits_only_for_a_reader_who_has_gone_to_it() {
     let mut tab = Tab::fresh(QUESTION);
-    for _ in 0..2 {
-        tab.play(200);
-        assert_eq!(tab.shown_ns, 1_000_000_000, "time stands at the question");
-        assert_eq!(told(&mut tab).answers, ["yes", "no"]);
-        tab.command(Command::Play { speed: None });
-        tab.play(20);
-        assert_eq!(tab.shown_ns, 1_000_000_000, "also for who plays on");
-        tab.command(Command::Predict { answer: Some(7) });
-        tab.command(Command::Predict { answer: Some(0) });
-        tab.play(30);
-        let now = told(&mut tab);
-        assert_eq!((now.answers.len(), now.guess), (0, None), "nobody says yet what is right");
-        tab.play(200);
-        assert!(tab.shown_ns > 2_000_000_000, "time ran freely, and does again");
-        // Back to before the question.
-        tab.command(Command::SeekTime { at_ns: 500_000_000 });
-        tab.play(3);
-        tab.command(Command::Play { speed: None });
-    }
-}
-
-#[test]
-fn a_question_that_waits_for_an_event_stops_time_there_at_every_speed() {
-    let story = "\
-cluster etcd nodes=3 seed=7 tick=20ms
-0s when leader ask 'Will n1 stay?' yes no answer=no
-1s crash all
-1s when down n1 note 'It has no power.'
-4s end
-";
-    let mut tab = Tab::fresh(story);
-    tab.command(Command::Play { speed: Some(Speed { num: 10, den: 1 }) });
-    tab.play(50);
-    assert_eq!(told(&mut tab).answers, ["yes", "no"]);
-    let elected_ns = tab.session.run().shown().now_ns();
-    assert!(elected_ns < 1_000_000_000, "time went on without an answer, up to {elected_ns}");
-    tab.command(Command::PlayToStop);
-    tab.play(20);
-    assert_eq!(tab.session.run().shown().now_ns(), elected_ns, "also on the way to the next stop");
-    tab.command(Command::Predict { answer: Some(0) });
-    tab.command(Command::PlayToStop);
+    tab.command(Command::GoToStop { number: 1, is_animated: false });
     tab.play(200);
-    let now = told(&mut tab);
-    assert_eq!((&*now.text, now.number, now.of), ("It has no power.", 2, 2));
-    assert!(now.guess.is_some(), "the answer is settled");
-}
-
-#[test]
-fn who_steps_meets_the_question_too_and_learns_the_answer_with_the_next_comment() {
-    let mut tab = Tab::fresh(QUESTION);
-    tab.play(5);
-    tab.command(Command::Pause);
-    let id = tab.ask(Request::RunEvents(50_000));
+    assert_eq!(
+        (tab.shown_ns, told(&mut tab).answers),
+        (1_000_000_000, vec!["yes".into(), "no".into()])
+    );
+    let id = tab.ask(Request::RunEvents(500));
     assert_eq!(tab.answer(id), Ok(Answer::Done));
     tab.play(1);
-    assert_eq!(tab.shown_ns, 1_000_000_000, "the step ends there");
-    tab.command(Command::Predict { answer: Some(0) });
-    tab.play(300);
-    assert_eq!(tab.shown_ns, 3_000_000_000, "on to the next comment");
-    let now = told(&mut tab);
-    let guess = now.guess.expect("it is settled");
-    assert_eq!((&*guess.said, &*guess.right, &*now.text), ("yes", "no", "It does not."));
+    assert!(tab.shown_ns > 1_000_000_000 && told(&mut tab).answers.is_empty(), "a script goes on");
 }
 
 #[test]

@@ -17,7 +17,7 @@ const SAMPLES: [(&str, usize); 7] = [
 fn opened(release: &str) -> Tab {
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../tests/releases");
     let file = std::fs::read(format!("{folder}/{release}")).expect("a sample");
-    let records = file::unpack(&file[..], u64::MAX).expect("a released file");
+    let (records, _) = file::unpack(&file[..], u64::MAX).expect("a released file");
     let stored = Stored::from_records(records).expect("undamaged").expect("a session");
     let run = revive(stored).expect("it goes on").run;
     let keeper = Keeper::anew(0, run.world());

@@ -201,7 +201,7 @@ fn a_saved_session_goes_on_elsewhere_with_its_link() {
     let id = tab.ask(Request::Save);
     let Ok(Answer::File(file)) = tab.answer(id) else { panic!("there is a file") };
 
-    let records = file::unpack(&file[..], u64::MAX).expect("our own file");
+    let (records, _) = file::unpack(&file[..], u64::MAX).expect("our own file");
     let stored = Stored::from_records(records).expect("undamaged").expect("a session");
     let revived = revive(stored).expect("it goes on");
     let visit = Session::new(revived.run, MemoryReason::Visiting);

@@ -50,7 +50,8 @@ impl Steps {
             if let Some(index) = row.step {
                 rows.extend(self.left_out_rows(timeline, commentary, index));
                 row = self.compared(timeline, commentary, row);
-                row.note = self.key(index).and_then(|key| commentary.notes.get(&key)).cloned();
+                let notes = self.key(index).and_then(|key| commentary.notes.get(&key));
+                row.notes = notes.map(|notes| notes.0.clone()).unwrap_or_default();
                 let template = self.template(commentary, index);
                 row.mark = template.and_then(mark);
                 row.warning =

@@ -137,7 +137,8 @@ impl WhatIf {
         let step =
             changed.map(|at| templates[..at].iter().filter(|template| template.runs()).count());
         let running = templates.iter_mut().filter(|template| template.runs());
-        let notes = running.filter_map(|template| template.key.zip(template.note.take())).collect();
+        let notes =
+            running.filter_map(|template| template.key.zip(template.notes.take())).collect();
         (timeline, groups, Commentary { notes, templates, ..self.commentary }, step)
     }
 }

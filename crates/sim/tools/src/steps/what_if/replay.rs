@@ -10,6 +10,7 @@ use super::template::Template;
 use super::{EVENTS_PER_CALL, anchor, percent};
 use crate::stages::Preview;
 use crate::steps::narration::preview;
+use crate::steps::notes::Notes;
 use crate::steps::{Group, Groups, StepKey, timed};
 use crate::timeline::Timeline;
 
@@ -103,7 +104,12 @@ impl Replay {
         if std::mem::take(&mut self.needs_stages) {
             let lines: Vec<_> = self.lines.iter().map(|(at_ns, action)| (*at_ns, action)).collect();
             let group = self.last.and_then(|last| self.templates[last].group.as_ref());
-            self.stages = Some(preview(self.timeline.newest(), &lines, group, None, Some(&[])));
+            let stages = preview(self.timeline.newest(), &lines, group, None, Some(&[]));
+            let begins_ns = lines[0].0.saturating_sub(group.map_or(0, Group::wait_ns));
+            if let Some(notes) = self.last.and_then(|last| self.templates[last].notes.as_mut()) {
+                notes.follow_stages(begins_ns, &stages);
+            }
+            self.stages = Some(stages);
         }
         let (at_ns, action) = self.lines.pop_front().expect("a line is due");
         self.timeline.newest_mut().perform_at(at_ns, action);
@@ -136,9 +142,7 @@ impl Replay {
         let rank = recorded.len() - recorded.partition_point(|line| timed(line).0 < times[0]);
         template.key = Some(StepKey { at_ns: times[0], rank: rank as u64 });
         if let Some(group) = &template.group {
-            let wait_ns =
-                group.times.first().map_or(0, |at_ns| at_ns.saturating_sub(group.begins_ns));
-            let begins_ns = times[0].saturating_sub(wait_ns);
+            let begins_ns = times[0].saturating_sub(group.wait_ns());
             self.groups.insert(Group { begins_ns, times: times.clone(), ..group.clone() });
         } else if precedes_left_out && matches!(actions[0], Action::External(_)) {
             // Without a group, these lines would join the next lines of external clients.
@@ -150,8 +154,10 @@ impl Replay {
             });
         }
         let is_added = template.original.is_none();
+        let has_noted_stage = template.notes.as_ref().is_some_and(Notes::has_stage);
         let next = self.templates[at + 1..].iter().find(|template| template.runs());
         self.needs_stages = is_added
+            || has_noted_stage
             || next.is_none_or(|next| next.original.is_none() || next.now.anchor.is_some());
         (self.last, self.stages) = (Some(at), None);
         self.lines = times.into_iter().zip(actions).collect();

@@ -90,7 +90,7 @@ impl Survey {
             None => self.new_template(left_out),
         };
         Template {
-            note: template.key.and_then(|key| commentary.notes.get(&key)).cloned(),
+            notes: template.key.and_then(|key| commentary.notes.get(&key)).cloned(),
             ..template
         }
     }

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use sim::scenario::{Action, ClusterSpec, Context, Fault, Scenario, parse_command, read_command};
 use sim::view::{Anchor, StepChange, StepOutcome};
 
-use crate::steps::commentary::as_note;
+use crate::steps::notes::Notes;
 use crate::steps::{Commentary, Group, StepKey, Steps};
 
 /// One step of an edited run. It is stored in a [`Commentary`].
@@ -23,8 +23,8 @@ pub(in crate::steps) struct Template {
     pub(super) was: Was,
     /// Whether the last replay did not have the stage of its anchor.
     pub(super) is_stage_gone: bool,
-    /// The note, while the step is not part of a run.
-    pub(super) note: Option<String>,
+    /// The notes, while the step is not part of a run.
+    pub(super) notes: Option<Notes>,
 }
 
 /// A step's outcome in the original run. The first two variants have the encoding of 0.9.0's `Option<Phrase>`.
@@ -94,8 +94,8 @@ impl Template {
         (!self.runs() && !self.now.commands.is_empty()).then(|| {
             let now = Version { anchor: None, ..self.now.clone() };
             let original = self.original.as_ref().map(|_| now.clone());
-            let note = self.note.as_deref().and_then(as_note);
-            Template { now, original, note, was: Was::Open, is_stage_gone: false, ..self.clone() }
+            let notes = self.notes.as_ref().and_then(Notes::written);
+            Template { now, original, notes, was: Was::Open, is_stage_gone: false, ..self.clone() }
         })
     }
 

@@ -14,11 +14,8 @@ use sim_view::{Cause, CauseKind, Dashed, Metric, OverTimeView, SteadyLoad};
 use self::lanes::Lane;
 use super::engine::Consensus;
 use super::following::View;
-use super::layout::Layout;
 use super::page::Page;
 
-/// The panel's name in a story's `look`.
-pub(crate) const PANEL: &str = "over-time";
 /// The most marks of one kind. Zooming in shows the others.
 const MARKS_MAX: usize = 24;
 /// The shortest time that the axis shows.
@@ -59,7 +56,8 @@ impl Choices {
     pub(super) fn choose(&mut self, choice: Choice) {
         match choice {
             Choice::Zoom(zoom) => {
-                self.zoom = zoom.map(|it| it.start..it.end.max(it.start + RANGE_NS_MIN));
+                self.zoom =
+                    zoom.map(|it| it.start..it.end.max(it.start.saturating_add(RANGE_NS_MIN)));
             }
             Choice::Dashed(dashed) => self.dashed = dashed,
             Choice::Form(is_open) => self.has_form = Some(is_open),
@@ -89,9 +87,13 @@ pub(crate) struct Chart {
 impl Page {
     /// Whether the layout has the view on its screen.
     pub(crate) fn shows_over_time(&self) -> bool {
-        let look = self.narration().and_then(|story| story.look.as_ref());
-        self.view() == Some(View::OverTime)
-            || self.navigation.layout == Layout::Story && look.is_some_and(|it| it.panel == PANEL)
+        self.picture() == Some(View::OverTime)
+    }
+
+    /// Returns the part of the time axis that the user has zoomed to, while the view is on the screen.
+    pub(super) fn zoom(&self) -> Option<(u64, u64)> {
+        let zoom = self.over_time.zoom.as_ref().filter(|_| self.shows_over_time())?;
+        Some((zoom.start, zoom.end))
     }
 
     /// Returns the view, once a frame has it.

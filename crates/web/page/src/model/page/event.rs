@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use phrase::Phrase;
-use sim_view::{Node, Window};
+use sim_view::{Look, Node, Window};
 use web_protocol::Event;
 use web_protocol::search::Finding;
 
@@ -19,6 +19,7 @@ use crate::model::over_time::Choice;
 use crate::model::scenarios::Scenario;
 use crate::model::search::RunSearch;
 use crate::model::sources::Source;
+use crate::model::story::StoryEvent;
 use crate::model::unsaved::Reminder;
 use crate::model::view_model::ViewFrame;
 
@@ -43,6 +44,14 @@ pub(crate) enum PageEvent {
     Unfold(bool),
     /// A view was chosen.
     View(View),
+    /// Something was done in the reader, a challenge or an exercise.
+    Story(StoryEvent),
+    /// The user goes to a note with this picture.
+    Look(Look),
+    /// The worker is asked to open the link in the address, for the reader or else for the workbench.
+    Visiting(bool),
+    /// A frame has a link to what it shows.
+    FrameLink(String),
     /// Something was chosen in the view *Over time*.
     OverTime(Choice),
     /// A server was marked or unmarked for the next partition.
@@ -141,18 +150,8 @@ pub(crate) enum PageEvent {
     Scripted,
     /// A drawer was opened, or the open one was closed.
     Drawer(Option<Drawer>),
-    /// Another step of the story was chosen.
-    Step(u32),
-    /// The user clicked another server than the step asks for.
-    Missed(Node),
     /// The user starts or closes a lesson's task.
     Try(Option<crate::model::story::Trial>),
-    /// The next of this many hints was asked for, or the hint is outdated.
-    Hint(Option<usize>),
-    /// The picture of an exercise was asked for.
-    ShowCluster,
     /// These lessons and challenges are finished too.
     Finished(Finished),
-    /// The step's question was answered.
-    Answer(usize),
 }

@@ -12,7 +12,7 @@ use crate::model::card::{Card, Share, SharedRun};
 use crate::model::engine::Engine;
 use crate::model::following::Chosen;
 use crate::model::inspected::Inspected;
-use crate::model::layout::{Drawer, Layout, Origin, Recovery};
+use crate::model::layout::{Drawer, Layout, LinkState, Origin, Recovery};
 use crate::model::over_time::Choices;
 use crate::model::unsaved::Copies;
 use crate::model::view_model::{ViewFrame, ViewModel};
@@ -71,7 +71,7 @@ impl Page {
     /// Once a copy is saved, the address must open it, and no longer the link or file that it came from.
     fn stored(&mut self, status: StorageStatus) {
         let is_copy = self.visiting() && matches!(status, StorageStatus::Persistent { .. });
-        if is_copy && self.navigation.layout == Layout::Workbench {
+        if is_copy && (self.navigation.layout == Layout::Workbench || self.reads_run()) {
             (self.navigation.origin, self.navigation.recovery) = (Origin::User, Recovery::No);
             self.opening.take_if(|opening| matches!(opening, Opening::Link { .. }));
         }
@@ -112,6 +112,10 @@ impl Page {
         }
         if matches!(opening, Opening::LinkRefused { .. }) {
             self.navigation.origin = Origin::User;
+            self.navigation.link = LinkState::Shown;
+            if self.scene.is_none() {
+                self.navigation.layout = Layout::Workbench;
+            }
         } else {
             (self.chosen, self.copies.is_open) = (Chosen::default(), false);
             if opening == Opening::New && self.kind == RunKind::Own {

@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use phrase::Say as _;
 use phrase::Text;
+use sim_view::{Heading, NoteText};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlInputElement};
 use yew::prelude::*;
@@ -188,16 +189,21 @@ fn Shared(props: &Props) -> Html {
 
 /// Draws the fields for the sender's words. `link` has the link and its title, and follows what is typed.
 fn caption(actions: &Actions, props: &Props, link: &UseStateHandle<(String, String)>) -> Html {
-    let steps =
-        actions.page().scene.as_ref().and_then(|scene| scene.steps.clone()).unwrap_or_default();
+    let page = actions.page();
+    let heading = page.scene.as_ref().map(|scene| scene.heading.clone()).unwrap_or_default();
+    let start =
+        if page.narration().is_some() { words::FROM_FIRST_NOTE } else { words::FROM_BEGINNING };
     let (actions, made) = (actions.clone(), link.clone());
     let plain = props.hash.clone();
     let with_original = props.with_original.clone();
     let oninput = Callback::from(move |event: InputEvent| {
         let Some((caption, has_original)) = typed(&event.target_unchecked_into()) else { return };
         let link = with_original.as_ref().filter(|_| has_original).unwrap_or(&plain).to_string();
-        let (actions, made, title) =
-            (actions.clone(), made.clone(), caption.title.trim().to_owned());
+        let heading = caption.heading.clone().unwrap_or_default();
+        let (actions, made, title) = (actions.clone(), made.clone(), heading.title.clone());
+        if event.target_unchecked_into::<HtmlInputElement>().type_() == "text" {
+            actions.try_to(Request::Title(heading));
+        }
         wasm_bindgen_futures::spawn_local(async move {
             match actions.request(Request::Caption(link, caption)).await {
                 Ok(Answer::Link(hash)) => made.set((hash, title)),
@@ -216,9 +222,9 @@ fn caption(actions: &Actions, props: &Props, link: &UseStateHandle<(String, Stri
     };
     html! {
         <div class="caption" {oninput}>
-            { field(words::CAPTION_TITLE, &steps.title, Caption::TITLE_MAX) }
-            { field(words::CAPTION_SENTENCE, &steps.summary, Caption::SENTENCE_MAX) }
-            { drawn(format!("<label><input type=\"checkbox\"> {}</label>", words::FROM_BEGINNING)) }
+            { field(words::CAPTION_TITLE, &heading.title, Heading::TITLE_MAX) }
+            { field(words::CAPTION_SENTENCE, &heading.summary, NoteText::CHARS_MAX) }
+            { drawn(format!("<label><input type=\"checkbox\"> {start}</label>")) }
             if props.with_original.is_some() {
                 { drawn(format!("<label><input type=\"checkbox\"> {}</label>", words::INCLUDE_ORIGINAL)) }
                 <small>{ words::ORIGINAL_TEXT.html() }</small>
@@ -232,8 +238,7 @@ fn typed(field: &Element) -> Option<(Caption, bool)> {
     let fields = field.closest(".caption").ok()??.query_selector_all("input").ok()?;
     let field = |at| fields.get(at).map(JsCast::unchecked_into::<HtmlInputElement>);
     let caption = Caption {
-        title: field(0)?.value(),
-        sentence: field(1)?.value(),
+        heading: Some(Heading::new(&field(0)?.value(), &field(1)?.value())),
         plays: field(2)?.checked(),
         ..Caption::default()
     };

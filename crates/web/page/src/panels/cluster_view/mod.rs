@@ -100,7 +100,7 @@ pub(crate) fn ClusterDiagram(props: &Props) -> Html {
         } else {
             Vec::new()
         },
-        has_client_bar: controls.is_some() && !actions.page().is_embedded,
+        has_client_bar: controls.is_some(),
         clients: clients
             .iter()
             .filter(|one| one.client != Client::Console || has("client"))

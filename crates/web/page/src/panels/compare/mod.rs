@@ -44,7 +44,7 @@ pub(crate) struct Props {
 impl Props {
     /// Returns `None` unless the comparison is the view, and a frame has it.
     pub(crate) fn of(page: &Page) -> Option<Props> {
-        let scene = page.scene.as_ref().filter(|_| page.view() == Some(View::Servers))?;
+        let scene = page.scene.as_ref().filter(|_| page.picture() == Some(View::Servers))?;
         (!scene.extents.is_empty()).then(|| Props {
             extents: scene.extents.clone(),
             parts: scene.nodes.iter().map(Part::of).collect(),

@@ -6,6 +6,7 @@ use yew::prelude::*;
 
 use crate::actions::{Actions, browser, navigation, story, use_actions};
 use crate::model::page::{Page, PageEvent};
+use crate::model::story::StoryEvent;
 use crate::model::view_model::ViewModel;
 use crate::panels::cluster_view::motion::SharedMotion;
 use crate::panels::cluster_view::{ClusterDiagram, Purpose};
@@ -200,7 +201,7 @@ fn buttons(actions: &Actions, attempt: &ChallengeView, is_over: bool) -> Html {
         big(
             words::HINT,
             hints > 0 && !is_over,
-            actions.changing(move || PageEvent::Hint(Some(hints))),
+            actions.changing(move || PageEvent::Story(StoryEvent::Hint(Some(hints)))),
         ),
     ];
     around("div", "go", buttons)

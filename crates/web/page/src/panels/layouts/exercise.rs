@@ -8,6 +8,7 @@ use yew::prelude::*;
 use super::challenge::{big, next_button, point};
 use crate::actions::{Actions, story};
 use crate::model::page::{Page, PageEvent};
+use crate::model::story::StoryEvent;
 use crate::model::view_model::ViewModel;
 use crate::panels::cluster_view::{ClusterDiagram, Purpose};
 use crate::panels::notices::notices;
@@ -25,7 +26,7 @@ pub(super) fn exercise(
     let picture = if page.story.shows_cluster || ended.is_some() || attempt.goals.is_empty() {
         html! { <ClusterDiagram scene={scene.clone()} motion={None} purpose={Purpose::Challenge} /> }
     } else {
-        let show = actions.changing(|| PageEvent::ShowCluster);
+        let show = actions.changing(|| PageEvent::Story(StoryEvent::ShowCluster));
         around(
             "div",
             "curtain",
@@ -151,7 +152,11 @@ fn buttons(
         None => {
             let check = actions.clicking(|actions| story::practice(actions, ExerciseAct::Check));
             buttons.extend((hints > 0).then(|| {
-                big(words::HINT, true, actions.changing(move || PageEvent::Hint(Some(hints))))
+                big(
+                    words::HINT,
+                    true,
+                    actions.changing(move || PageEvent::Story(StoryEvent::Hint(Some(hints)))),
+                )
             }));
             buttons.extend(
                 (!attempt.goals.is_empty())

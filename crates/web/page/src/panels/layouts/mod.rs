@@ -4,6 +4,7 @@ mod challenge;
 mod course;
 mod exercise;
 mod gallery;
+mod run;
 mod story;
 mod welcome;
 mod workbench;
@@ -30,17 +31,13 @@ pub(crate) fn draw(actions: &Actions, page: &Page, motion: &SharedMotion) -> (&'
     if let Some(why) = page.why_missing().filter(|_| !page.reading.covers()) {
         return ("missing", missing(page, why));
     }
-    if page.is_embedded && page.navigation.layout != Layout::Story {
-        return (
-            "embedded",
-            html! { <>{ topbar::of_frame(page) }{ workbench::embedded(actions, page, motion) }</> },
-        );
-    }
     let mut task = None;
     let (name, inside) = match page.navigation.layout {
         // The directory draws itself below the top bar.
         _ if page.reading.covers() => ("directory", Html::default()),
         _ if page.navigation.bare.is_none() => ("starting", starting(page)),
+        _ if page.reads_run() => ("story", run::reader(actions, page, motion)),
+        Layout::Workbench if page.is_embedded => ("starting", starting(page)),
         Layout::Welcome => ("welcome", welcome::welcome(actions, page, motion)),
         Layout::Workbench => ("workbench", workbench::workbench(actions, page, motion)),
         Layout::Story => match (&page.scene, page.challenge(), page.exercise()) {
@@ -102,6 +99,7 @@ pub(crate) fn draw(actions: &Actions, page: &Page, motion: &SharedMotion) -> (&'
             .as_ref()
             .and_then(|scene| scene.steps.as_ref()?.form.as_ref())
             .map(|_| "editing"),
+        page.reads_run().then_some("of-run"),
         needs_large_cluster(page).then_some("large-cluster")
     );
     (

@@ -1,4 +1,5 @@
-//! The story layout: the steps, one sentence, the cluster view and one panel.
+//! The reader of a story: the steps, one sentence, the cluster view and one panel. The [reader of a run](super::run)
+//! has the same parts.
 //!
 //! Once an injected bug has violated an invariant, steps about the logs also show the same run without the bug.
 
@@ -8,8 +9,10 @@ use yew::prelude::*;
 use crate::actions::table::{Action, Possible};
 use crate::actions::{Actions, browser, navigation, story as go, use_actions};
 use crate::model::address::Address;
+use crate::model::following::View;
 use crate::model::inspected::Panel;
 use crate::model::page::{Page, PageEvent};
+use crate::model::story::StoryEvent;
 use crate::model::story::{Story, commands};
 use crate::model::view_model::ViewModel;
 use crate::panels::beside::beside;
@@ -31,9 +34,9 @@ use crate::words::{self, EngineText};
 use web_protocol::Command;
 
 /// The element that gets the focus when a story opens.
-const SENTENCE: &str = "sentence";
+pub(super) const SENTENCE: &str = "sentence";
 /// The panel that shows the crash test of the story's last action.
-const CRASH_TEST: &str = "crash-test";
+pub(super) const CRASH_TEST: &str = "crash-test";
 
 pub(super) fn story(actions: &Actions, page: &Page, motion: &SharedMotion) -> Html {
     let (Some(scene), Some(narration)) = (&page.scene, page.narration()) else {
@@ -99,7 +102,7 @@ pub(super) fn story(actions: &Actions, page: &Page, motion: &SharedMotion) -> Ht
     }
 }
 
-fn one_run(
+pub(super) fn one_run(
     actions: &Actions,
     page: &Page,
     scene: &ViewModel,
@@ -120,8 +123,9 @@ fn one_run(
             </section>
         };
     }
-    let [has_panel, has_cluster] =
-        ["log", "cluster"].map(|part| !staging.hide.iter().any(|it| it == part));
+    let is_shown = |part| !staging.hide.iter().any(|it| it == part);
+    let has_panel = is_shown("log") && page.picture() != Some(View::Cluster);
+    let has_cluster = is_shown("cluster") || !has_panel;
     if let Some(server) =
         page.looked_at().filter(|_| [Panel::Storage.id(), CRASH_TEST].contains(&panel))
     {
@@ -173,27 +177,37 @@ fn one_run(
 }
 
 /// Draws a dot for each step, above the word that the step has introduced.
-fn steps(actions: &Actions, story: &Story, narration: &NarrationView) -> Html {
+pub(super) fn steps(actions: &Actions, story: &Story, narration: &NarrationView) -> Html {
     let step = |step: u32| {
         let onclick = actions.clicking(move |actions| go::go(actions, step, false));
         let word = narration.words.get(step as usize - 1).and_then(Option::as_ref);
         let word = word.map(|(word, sentence)| words::introduced(word, sentence));
-        html! {
-            <li class={(step <= story.step).then_some("been")}>
-                <button
-                    tabindex="-1"
-                    aria-current={(step == story.step).then_some("step")}
-                    aria-label={words::step(step)}
-                    {onclick}
-                >
-                    <i />
-                </button>
-                <span>{ word }</span>
-            </li>
-        }
+        let is_current = step == story.step && !(story.is_between && story.has_arrived());
+        dot((step <= story.step, is_current), words::step(step), word.map(str::to_owned), onclick)
     };
     html! {
         <ol class="way" aria-label={words::STEPS.spoken()}>{ for (1..=narration.of).map(step) }</ol>
+    }
+}
+
+pub(super) fn dot(
+    (is_reached, is_current): (bool, bool),
+    label: String,
+    word: Option<String>,
+    onclick: Callback<MouseEvent>,
+) -> Html {
+    html! {
+        <li class={is_reached.then_some("been")}>
+            <button
+                tabindex="-1"
+                aria-current={is_current.then_some("step")}
+                aria-label={label}
+                {onclick}
+            >
+                <i />
+            </button>
+            <span>{ word }</span>
+        </li>
     }
 }
 
@@ -218,20 +232,8 @@ fn step(actions: &Actions, page: &Page, scene: &ViewModel, narration: &Narration
         None if narration.text.is_empty() => words::without_sentence(narration.number).to_string(),
         None => words::story(&narration.text).to_owned(),
     };
-    let answer = |(place, answer): (usize, &String)| {
-        let choose = actions.clicking(move |actions| {
-            actions.dispatch(PageEvent::Answer(place));
-            if let Some(next) = browser::find(".go > :last-child") {
-                _ = next.focus();
-            }
-        });
-        html! { <button class="big" onclick={choose}>{ words::story(answer) }</button> }
-    };
-    let below: Vec<Html> = match page.story.answer {
-        Some(chosen) => vec![judged(page, scene, narration, chosen)],
-        None if !narration.answers.is_empty() => {
-            narration.answers.iter().enumerate().map(answer).collect()
-        }
+    let below: Vec<Html> = match answers(actions, page, scene, narration) {
+        Some(answers) => answers,
         None if !sources.is_empty() => vec![html! { <Upstream names={sources.clone()} /> }],
         None if narration.number == narration.of
             && !page.is_embedded
@@ -252,6 +254,28 @@ fn step(actions: &Actions, page: &Page, scene: &ViewModel, narration: &Narration
             { around("div", "answers", below) }
         </>
     }
+}
+
+/// Draws the answers to the step's question, or the verdict on the chosen one.
+pub(super) fn answers(
+    actions: &Actions,
+    page: &Page,
+    scene: &ViewModel,
+    narration: &NarrationView,
+) -> Option<Vec<Html>> {
+    let answer = |(place, answer): (usize, &String)| {
+        let choose = actions.clicking(move |actions| {
+            actions.dispatch(PageEvent::Story(StoryEvent::Answer(place)));
+            if let Some(next) = browser::find(".go > :last-child") {
+                _ = next.focus();
+            }
+        });
+        html! { <button class="big" onclick={choose}>{ words::story(answer) }</button> }
+    };
+    (!narration.answers.is_empty()).then(|| match page.story.answer {
+        Some(chosen) => vec![judged(page, scene, narration, chosen)],
+        None => narration.answers.iter().enumerate().map(answer).collect(),
+    })
 }
 
 /// Says whether the user's answer is right, and why.
@@ -290,13 +314,19 @@ fn offers(actions: &Actions, sentence: &str) -> Vec<Html> {
 }
 
 /// Draws Back and Next. Next is never disabled: it does the user's click, or skips the question.
-fn buttons(actions: &Actions, page: &Page, narration: &NarrationView, is_there: bool) -> Html {
+pub(super) fn buttons(
+    actions: &Actions,
+    page: &Page,
+    narration: &NarrationView,
+    is_there: bool,
+) -> Html {
     let is_open = !narration.answers.is_empty() && page.story.answer.is_none();
     let (class, next) = match (go::sequel(page), go::list(page)) {
         _ if is_there && narration.staging.click.is_some() => ("big", words::DO_IT),
         _ if is_there && is_open => ("big", words::SKIP),
         _ if !is_there || narration.number < narration.of => ("big strong", words::NEXT),
-        _ if page.is_embedded => ("big strong", words::AGAIN),
+        _ if go::after_notes(page).is_some() => ("big strong", words::NEXT),
+        _ if page.is_embedded || page.reads_run() => ("big strong", words::AGAIN),
         _ if page.fixed_step().is_some() => ("big strong", words::GO_ON_FIXED),
         (Address::Story { .. }, Address::Course) => ("big strong", words::NEXT_LESSON),
         (Address::Story { .. }, _) => ("big strong", words::NEXT_STORY),
@@ -317,17 +347,19 @@ fn buttons(actions: &Actions, page: &Page, narration: &NarrationView, is_there: 
 }
 
 #[derive(Properties, PartialEq)]
-struct EffectsProps {
-    title: String,
-    is_split: bool,
-    has_test: bool,
+pub(super) struct EffectsProps {
+    pub(super) title: String,
+    #[prop_or_default]
+    pub(super) is_split: bool,
+    #[prop_or_default]
+    pub(super) has_test: bool,
     /// Changes when the panel may have something else to point at.
-    shown: (Story, Option<crate::model::view_model::Depth>),
+    pub(super) shown: (Story, Option<crate::model::view_model::Depth>),
 }
 
 /// Names the document, asks for the run without the bug or for a crash test, and scrolls to what a step points at.
 #[component]
-fn Effects(props: &EffectsProps) -> Html {
+pub(super) fn Effects(props: &EffectsProps) -> Html {
     let actions = use_actions();
     browser::use_title(props.title.clone());
     let is_embedded = actions.page().is_embedded;

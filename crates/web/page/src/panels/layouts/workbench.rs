@@ -1,5 +1,4 @@
-//! The workbench layout (stages, client, cluster view, steps, one panel, prompt and drawers), and its reduced
-//! form for a frame whose run is no story.
+//! The workbench layout: stages, client, cluster view, steps, one panel, prompt and drawers.
 
 use yew::prelude::*;
 
@@ -16,11 +15,9 @@ use crate::panels::play::client::{self, Client};
 use crate::panels::play::crash_test::{self, Finding, Grid};
 use crate::panels::play::run_title::{self, RunTitle};
 use crate::panels::play::server_list::{self, ServerList};
-use crate::panels::play::servers::{self, ServerActions};
 use crate::panels::play::stages::{self, Stages};
 use crate::panels::play::steps::{self, StepList};
 use crate::panels::server::{self, Server};
-use crate::panels::timebar::time_bar;
 
 pub(super) fn workbench(actions: &Actions, page: &Page, motion: &SharedMotion) -> Html {
     let cluster = (page.view() == Some(View::Cluster)).then(|| diagram(page, motion));
@@ -38,17 +35,6 @@ pub(super) fn workbench(actions: &Actions, page: &Page, motion: &SharedMotion) -
         foot(actions, page),
     ];
     parts.into_iter().collect()
-}
-
-pub(super) fn embedded(actions: &Actions, page: &Page, motion: &SharedMotion) -> Html {
-    html! {
-        <main>
-            { time_bar(actions, page) }
-            { notices(actions, page) }
-            { stage(page, motion) }
-            { stages(page) }
-        </main>
-    }
 }
 
 fn stages(page: &Page) -> Html {
@@ -76,9 +62,7 @@ fn stage(page: &Page, motion: &SharedMotion) -> Html {
             { cover.unwrap_or_default() }
             <div class="play-cluster" hidden={is_hidden}>
                 { title.map(|props| html! { <RunTitle ..props /> }).unwrap_or_default() }
-                if !page.is_embedded {
-                    <Client ..client::Props::of(page) />
-                }
+                <Client ..client::Props::of(page) />
                 if !is_hidden {
                     { cluster_and_steps(page, motion) }
                 }
@@ -94,9 +78,6 @@ fn cluster_and_steps(page: &Page, motion: &SharedMotion) -> Html {
                 <ServerList ..server_list::Props::of(page) />
             } else {
                 { diagram(page, motion) }
-            }
-            if let Some(props) = servers::Props::of(page).filter(|_| page.is_embedded) {
-                <ServerActions ..props />
             }
             { steps::Props::of(page).map(|props| html! { <StepList ..props /> }).unwrap_or_default() }
         </>

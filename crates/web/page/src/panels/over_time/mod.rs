@@ -26,6 +26,7 @@ use crate::model::over_time::lanes::Lane;
 use crate::model::over_time::plot::share;
 use crate::model::over_time::{Chart, Choice};
 use crate::model::page::{Page, PageEvent};
+use crate::model::story::StoryEvent;
 use crate::words::over_time as words;
 
 /// A shorter drag is a click, and a click this near to a mark is on the mark.
@@ -60,7 +61,7 @@ impl Props {
             timeline: page.timeline.clone(),
             form: has_form.then_some(page.over_time.load),
             is_story,
-            has_settings: chart.view.can_change && !page.is_embedded,
+            has_settings: chart.view.can_change && !page.is_embedded && !page.reads_run(),
             hidden: staging.map(|staging| staging.hide.clone()).unwrap_or_default(),
             focused: staging.map(|staging| staging.focus.clone()).unwrap_or_default(),
             chart: Rc::new(chart),
@@ -240,7 +241,9 @@ fn release(actions: &Actions, props: &Props, event: &PointerEvent, pointer: Poin
 /// Goes to a time. A story has no sentence for it, so the workbench opens.
 fn go_to(actions: &Actions, at_ns: u64) {
     let page = actions.page();
-    if page.navigation.layout == Layout::Story {
+    if page.reads_run() {
+        actions.dispatch(PageEvent::Story(StoryEvent::Moved));
+    } else if page.navigation.layout == Layout::Story {
         if page.is_embedded {
             return;
         }

@@ -61,7 +61,7 @@ pub(crate) fn Finding(Props { test, .. }: &Props) -> Html {
 }
 
 /// Describes the selected cell if it has failed or the user has chosen it, and otherwise the whole test.
-fn sentence(test: &CrashTestView) -> Html {
+pub(crate) fn sentence(test: &CrashTestView) -> Html {
     let cell = test.selected.and_then(|cell| test.grid.cell(cell));
     match cell.filter(|cell| test.is_chosen || cell.verdict == CrashVerdict::Failed) {
         Some(cell) => emphasized(&cell.sentence, test.grid.write.as_ref()),

@@ -2,10 +2,11 @@
 
 pub(super) mod client;
 pub(super) mod crash_test;
+mod notes;
 pub(super) mod run_title;
 pub(super) mod server_list;
 pub(super) mod servers;
 pub(super) mod stages;
 mod step_form;
-mod step_row;
+pub(crate) mod step_row;
 pub(super) mod steps;

@@ -4,7 +4,7 @@ use sim_view::{Node, Remedy, Task};
 use yew::prelude::*;
 
 use crate::actions::table::{Action, Possible};
-use crate::actions::{Actions, browser, use_actions, use_engine};
+use crate::actions::{Actions, use_actions, use_engine};
 use crate::model::engine::Consensus;
 use crate::model::page::Page;
 use crate::model::view_model::Part;
@@ -127,10 +127,6 @@ fn items(actions: &Actions, props: &Props, has_peers: bool) -> Vec<Html> {
             action_item(actions, possible, Action::Heal),
             item("", play::remove(node), Some(actions.starting(Task::RemoveServer(node)))),
         ]);
-    }
-    // A frame has no cluster menu.
-    if has_peers && browser::is_embedded() {
-        items.push(item("", play::ADD_SERVER, Some(actions.starting(Task::AddServer))));
     }
     let open_disk = actions.clicking(move |actions| actions.open_disk(node));
     items.push(item("", words::OPEN_SERVER_DISK, Some(open_disk)));

@@ -28,9 +28,8 @@ pub(crate) struct Props {
 }
 
 impl Props {
-    /// Returns `None` for a story, which has its own sentence.
     pub(crate) fn of(page: &Page) -> Option<Props> {
-        let scene = page.scene.as_ref().filter(|scene| scene.narration.is_none())?;
+        let scene = page.scene.as_ref()?;
         let has_steps = scene.steps.as_ref().is_some_and(|steps| steps.count > 0);
         Some(Props {
             action: scene.action.clone(),

@@ -1,13 +1,13 @@
 //! The forms that change a step, add a step, or change a setting of the cluster.
 //!
-//! A choice and a note take effect at once, and a command on *Done*. A form that is refused stays open with its text.
+//! A choice takes effect at once, and a command on *Done*. A form that is refused stays open with its text.
 
 use std::cell::RefCell;
 use std::rc::Rc;
 
 use phrase::{Phrase, Say as _};
 use sim_view::timeline::BranchId;
-use sim_view::{RunRow, StepChange, StepForm, StepsForm};
+use sim_view::{StepChange, StepForm, StepsForm};
 use wasm_bindgen::JsCast as _;
 use web_protocol::{Request, StepsAct};
 use web_sys::{Element, HtmlInputElement, HtmlSelectElement};
@@ -72,11 +72,10 @@ pub(super) struct Props {
     pub(super) drafts: Drafts,
     pub(super) form: StepsForm,
     pub(super) branch: BranchId,
-    pub(super) note: Option<String>,
 }
 
 #[component]
-pub(super) fn Form(Props { drafts, form, branch, note }: &Props) -> Html {
+pub(super) fn Form(Props { drafts, form, branch }: &Props) -> Html {
     let (actions, error) = (use_actions(), use_state_eq(|| None));
     let (element, draft) = (use_node_ref(), use_memo(form.clone(), |form| drafts.of(form)));
     let (drafts, own) = (drafts.clone(), form.clone());
@@ -93,14 +92,7 @@ pub(super) fn Form(Props { drafts, form, branch, note }: &Props) -> Html {
     let on_act = send.reform(|act| vec![act]);
     let fields = match form.clone() {
         StepsForm::Step(form) => {
-            html! {
-                <StepFields
-                    {form}
-                    draft={draft.to_vec()}
-                    note={note.clone()}
-                    on_act={on_act.clone()}
-                />
-            }
+            html! { <StepFields {form} draft={draft.to_vec()} on_act={on_act.clone()} /> }
         }
         StepsForm::Insert(step) => html! {
             <>
@@ -114,6 +106,7 @@ pub(super) fn Form(Props { drafts, form, branch, note }: &Props) -> Html {
             </>
         },
         StepsForm::Settings(settings) => html! { <SettingFields {settings} /> },
+        StepsForm::Note(..) => Html::default(),
     };
     html! {
         <form class="step-form" ref={element} {onsubmit} {oninput}>
@@ -202,14 +195,13 @@ fn chosen(event: &Event) -> usize {
 struct StepProps {
     form: StepForm,
     draft: Vec<String>,
-    note: Option<String>,
     on_act: Callback<StepsAct>,
 }
 
 #[component]
-fn StepFields(StepProps { form, draft, note, on_act }: &StepProps) -> Html {
+fn StepFields(StepProps { form, draft, on_act }: &StepProps) -> Html {
     use_language();
-    let (step, on_change) = (form.step, on_act.reform(StepsAct::Change));
+    let on_change = on_act.reform(StepsAct::Change);
     let command = |(at, text): (usize, &String)| {
         let (key, text) = (format!("{at} {text}"), draft.get(at).unwrap_or(text).clone());
         html! { <Field {key} name={SENT} label={steps::COMMAND} {text} /> }
@@ -220,13 +212,6 @@ fn StepFields(StepProps { form, draft, note, on_act }: &StepProps) -> Html {
             if !form.moments.is_empty() {
                 { moment(form, &on_change) }
             }
-            <Field
-                label={steps::ADD_NOTE}
-                placeholder={steps::ADD_NOTE.spoken()}
-                text={note.clone().unwrap_or_default()}
-                prose_max={RunRow::NOTE_MAX}
-                on_input={on_act.reform(move |text| StepsAct::Note(step, text))}
-            />
         </>
     }
 }

@@ -1,14 +1,15 @@
-//! One row of the list of steps. The open step also has its note, and its buttons or a form.
+//! One row of the list of steps. The open step also has its notes, and its buttons or a form.
 
 use phrase::Phrase;
 use sim_view::timeline::BranchId;
-use sim_view::{RunRow, StepChange, StepsForm, Tone};
+use sim_view::{Note, RunRow, StepChange, StepsForm, Tone};
 use web_protocol::{Command, Move, StepsAct};
 use yew::prelude::*;
 
+use super::notes::{self, NoteForm};
 use super::step_form::{Drafts, Form, editing};
-use crate::actions::use_actions;
-use crate::panels::text::{ToHtml as _, button, with_code};
+use crate::actions::{use_actions, use_engine};
+use crate::panels::text::{button, with_code};
 use crate::words::steps;
 
 #[derive(Properties, PartialEq)]
@@ -27,7 +28,8 @@ pub(super) struct Open {
     pub(super) form: Option<StepsForm>,
     pub(super) drafts: Drafts,
     pub(super) can_change: bool,
-    /// Whether a link's author has written the note.
+    pub(super) can_note: bool,
+    /// Whether a link's author has written the notes.
     pub(super) is_shared: bool,
 }
 
@@ -64,7 +66,7 @@ pub(super) fn Row(Props { row, branch, is_later, is_current, open }: &Props) -> 
         };
     };
     let onclick = actions.sending(Command::Go(Move::Step(step)));
-    let noted = row.note.is_some().then_some("noted");
+    let noted = (!row.notes.is_empty()).then_some("noted");
     html! {
         <li
             class={classes!(later, noted, open.is_some().then_some("open"), row.was.is_some().then_some("differs"))}
@@ -81,7 +83,7 @@ pub(super) fn Row(Props { row, branch, is_later, is_current, open }: &Props) -> 
                 <p class="step-warning">{ warning.spoken() }</p>
             }
             if let Some(open) = open.clone() {
-                <Details {step} branch={*branch} note={row.note.clone()} {open} />
+                <Details {step} branch={*branch} notes={row.notes.clone()} {open} />
             }
         </li>
     }
@@ -91,31 +93,32 @@ pub(super) fn Row(Props { row, branch, is_later, is_current, open }: &Props) -> 
 struct DetailsProps {
     step: usize,
     branch: BranchId,
-    note: Option<String>,
+    notes: Vec<Note>,
     open: Open,
 }
 
 #[component]
-fn Details(&DetailsProps { step, branch, ref note, ref open }: &DetailsProps) -> Html {
-    let actions = use_actions();
-    if let Some(form) = open.form.clone() {
-        return html! { <Form {form} {branch} note={note.clone()} drafts={open.drafts.clone()} /> };
+fn Details(&DetailsProps { step, branch, ref notes, ref open }: &DetailsProps) -> Html {
+    let (actions, engine) = (use_actions(), use_engine());
+    match open.form.clone() {
+        Some(StepsForm::Note(_, nth)) => {
+            return html! { <NoteForm {branch} note={notes.get(nth).cloned().unwrap_or_default()} /> };
+        }
+        Some(form) => return html! { <Form {form} {branch} drafts={open.drafts.clone()} /> },
+        None => {}
     }
     let button = |class, word, act| button(class, word, editing(&actions, branch, act));
-    let writer = if open.is_shared { steps::AUTHORS_NOTE } else { steps::NOTE };
+    let note =
+        |(nth, note)| notes::draw(&actions, engine, (branch, step, nth), note, open.is_shared);
     html! {
         <>
-            if let Some(note) = note {
-                <p class="step-note">
-                    <small>{ writer.html() }</small>
-                    <bdi>{ note }</bdi>
-                </p>
-            }
-            <div
-                class="step-buttons"
-            >
-                { button("edit", steps::EDIT, StepsAct::OpenStep(step)) }
+            <>{ for notes.iter().enumerate().map(note) }</>
+            <div class="step-buttons">
+                if open.can_note {
+                    { notes::add_button(&actions, branch, step) }
+                }
                 if open.can_change {
+                    { button("edit", steps::EDIT, StepsAct::OpenStep(step)) }
                     { button("", steps::LEAVE_OUT, StepsAct::Change(StepChange::LeaveOut(step))) }
                     { button("plain", steps::INSERT, StepsAct::OpenInsert(step)) }
                     { button("plain", steps::SETTINGS, StepsAct::OpenSettings) }
@@ -125,7 +128,7 @@ fn Details(&DetailsProps { step, branch, ref note, ref open }: &DetailsProps) ->
     }
 }
 
-fn words(row: &RunRow) -> Html {
+pub(crate) fn words(row: &RunRow) -> Html {
     let text = row.text.spoken();
     match row.subject.as_ref().and_then(|subject| Some((subject, text.rsplit_once(subject)?))) {
         Some((subject, (before, after))) => {
@@ -143,7 +146,7 @@ fn words(row: &RunRow) -> Html {
     }
 }
 
-fn outcome(row: &RunRow) -> Html {
+pub(crate) fn outcome(row: &RunRow) -> Html {
     let both =
         row.was.as_ref().zip(row.outcome.as_ref()).map(|(was, now)| steps::changed(was, now));
     let text = both.or_else(|| row.outcome.as_ref().map(Phrase::spoken));

@@ -28,7 +28,7 @@ pub(crate) struct Props {
 }
 
 impl Props {
-    /// Returns `None` for a story, which has its own steps, and while another picture has the list's place.
+    /// Returns `None` while another picture has the list's place.
     pub(crate) fn of(page: &Page) -> Option<Props> {
         let scene = page.scene.as_ref().filter(|scene| scene.crash_test.is_none())?;
         Some(Props {
@@ -45,13 +45,11 @@ pub(crate) fn StepList(&Props { ref steps, is_shared, is_folded, possible }: &Pr
     let (actions, list) = (use_actions(), use_node_ref());
     let drafts = use_state(Drafts::default);
     let is_raft = use_engine().facts.consensus == Consensus::Raft;
-    let StepsView { count, current, listed, rows, form, branch, .. } = &**steps;
-    use_kept_focus(&list, Some(".step-fields :is(select, input), .edit"));
+    let StepsView { count, current, rows, form, branch, .. } = &**steps;
+    use_kept_focus(&list, Some(".step-fields :is(select, input), .edit, .add-note"));
     let place = (*current, *branch, form.is_some(), rows.len(), is_folded);
     use_effect_with((list.clone(), place), |(list, _)| _ = reveal_current(list));
     let to_start = actions.sending(Command::Go(Move::Step(0)));
-    let list_from = |first| actions.sending(Command::ListSteps(first));
-    let earlier = listed.start.saturating_sub(StepsView::LISTED_MAX);
     html! {
         <section class={classes!("run-steps", (!is_folded).then_some("unfolded"))}>
             <header>
@@ -69,26 +67,43 @@ pub(crate) fn StepList(&Props { ref steps, is_shared, is_folded, possible }: &Pr
             </header>
             { comparison(&actions, steps, is_raft) }
             <div class="step-rows" ref={list} tabindex="-1">
-                if listed.start > 0 {
-                    <button class="plain step-fold" onclick={list_from(earlier)}>
-                        { steps::earlier(listed.start) }
-                    </button>
-                }
-                <ol
-                    aria-label={steps::STEPS.spoken()}
-                >
-                    { draw_rows(steps, is_shared, &drafts) }
-                </ol>
-                if listed.end < *count {
-                    <button class="plain step-fold" onclick={list_from(listed.end)}>
-                        { steps::later(count - listed.end) }
-                    </button>
-                }
+                { with_folds(&actions, steps, draw_rows(steps, is_shared, &drafts)) }
                 if *count == 0 {
                     <p class="step-hint">{ steps::HINT.html() }</p>
                 }
             </div>
         </section>
+    }
+}
+
+/// Draws the listed rows, between the buttons that list the earlier and the later steps.
+pub(crate) fn with_folds(
+    actions: &Actions,
+    StepsView { count, listed, .. }: &StepsView,
+    rows: Html,
+) -> Html {
+    let list_from = |first| actions.sending(Command::ListSteps(first));
+    html! {
+        <>
+            if listed.start > 0 {
+                <button
+                    class="plain step-fold"
+                    onclick={list_from(listed.start.saturating_sub(StepsView::LISTED_MAX))}
+                >
+                    { steps::earlier(listed.start) }
+                </button>
+            }
+            <ol
+                aria-label={steps::STEPS.spoken()}
+            >
+                { rows }
+            </ol>
+            if listed.end < *count {
+                <button class="plain step-fold" onclick={list_from(listed.end)}>
+                    { steps::later(count - listed.end) }
+                </button>
+            }
+        </>
     }
 }
 
@@ -133,13 +148,14 @@ fn draw_rows(steps: &StepsView, is_shared: bool, drafts: &Drafts) -> Html {
     // The form keeps its row and its text while a change replays.
     let current = match &steps.form {
         Some(StepsForm::Step(form)) => Some(form.step),
-        Some(StepsForm::Insert(step)) => Some(*step),
+        Some(StepsForm::Insert(step) | StepsForm::Note(step, _)) => Some(*step),
         Some(StepsForm::Settings(_)) | None => steps.current,
     };
     let open = Open {
         form: steps.form.clone(),
         drafts: drafts.clone(),
         can_change: steps.can_change,
+        can_note: steps.can_note,
         is_shared,
     };
     let mut step = None;

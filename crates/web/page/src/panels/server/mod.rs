@@ -116,6 +116,9 @@ pub(crate) fn Server(props: &Props) -> Html {
     let (actions, engine, tab) = (use_actions(), use_engine(), props.inspected.tab);
     let Some(node) = &props.node else { return html! { <section class="server" /> } };
     let head = match props.is_story {
+        true if props.comparison.is_some() => {
+            around("div", "server-head", vec![within("h2", "who", words::compare::TITLE)])
+        }
         true if matches!(tab, Panel::Logs | Panel::Messages) => Html::default(),
         true => around("div", "server-head", vec![who(node), within("h3", "", engine.panel(tab))]),
         false => path::draw(&actions, engine, props, node.node),

@@ -128,7 +128,7 @@ impl Props {
 
 /// Returns the boxes of a server that a story's step or the stage on screen is about.
 fn places(page: &Page, node: Node) -> Vec<Place> {
-    if page.navigation.layout == Layout::Story {
+    if page.navigation.layout == Layout::Story && !page.reads_run() {
         let focus = page.narration().filter(|_| page.story.has_arrived());
         return focus
             .iter()

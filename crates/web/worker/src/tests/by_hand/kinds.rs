@@ -54,7 +54,7 @@ impl Tab {
     pub(super) fn opened_file(&mut self) -> Run {
         let id = self.ask(Request::Save);
         let Ok(Answer::File(file)) = self.answer(id) else { panic!("there is a file") };
-        let records = file::unpack(&file[..], u64::MAX).expect("our own file");
+        let (records, _) = file::unpack(&file[..], u64::MAX).expect("our own file");
         let stored = Stored::from_records(records).expect("undamaged").expect("a session");
         revive(stored).expect("it opens").run.visited()
     }

@@ -5,6 +5,7 @@ mod crash_test;
 mod interrupt;
 mod kinds;
 mod limits;
+mod notes;
 mod offers;
 mod outcomes;
 mod over_time;
@@ -47,7 +48,8 @@ impl Tab {
         let node = Some(node);
         let query =
             Query { node, has_storage: true, keys: hidden, steps: hidden, ..Query::default() };
-        let selection = Selection { query, over_time: None, has_stages: true, is_by_hand: true };
+        let selection =
+            Selection { query, has_stages: true, is_by_hand: true, ..Selection::default() };
         self.command(Command::Select(selection));
     }
 

@@ -15,6 +15,7 @@ impl Tab {
             query: Query { node: Some(Node(1)), ..Query::default() },
             over_time: Some(dashed),
             has_stages,
+            hides_future: false,
             is_by_hand: has_stages,
         }));
     }

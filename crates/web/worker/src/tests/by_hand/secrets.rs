@@ -3,7 +3,7 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
 use sim::view::StepChange;
-use web_protocol::{Caption, StepsAct};
+use web_protocol::Caption;
 
 use super::*;
 
@@ -29,7 +29,7 @@ fn only_the_link_with_the_original_has_a_step_that_is_left_out() {
         tab.watch();
     }
     assert_eq!(tab.links().1, None, "nothing is taken out yet");
-    tab.edit(StepsAct::Note(0, "PRIVATE".to_owned()));
+    tab.note(0, "PRIVATE");
     tab.change(StepChange::LeaveOut(0));
     let (link, with_original) = tab.links();
     let with_original = with_original.expect("it differs");
@@ -80,7 +80,7 @@ fn a_recording_of_real_traffic_is_saved_only_on_request() {
         let mut tab = Tab::of_text(recording);
         tab.session.note_user_command(&Command::Undo);
         tab.list();
-        tab.edit(StepsAct::Note(0, "mine".to_owned()));
+        tab.note(0, "mine");
         assert!(!tab.session.needs_copy() && tab.session.needs_warning());
 
         // Nor is it saved by way of a file, after all of it has played.

@@ -47,7 +47,7 @@ impl Tab {
     }
 
     pub(super) fn of_text(text: &str) -> Tab {
-        Tab::visiting(Run::of_scenario(&Scenario::parse(text).expect("well-formed")))
+        Tab::visiting(Run::open(&Scenario::parse(text).expect("well-formed")).expect("it opens"))
     }
 
     /// Returns the default link, and the link with the original if that differs.
@@ -253,6 +253,8 @@ fn link_opens_at_a_stage_that_only_the_opened_database_has() {
     let in_database = Selection {
         query: Query { opened, ..Query::default() },
         has_stages: true,
+
+        hides_future: false,
         is_by_hand: true,
         ..Selection::default()
     };

@@ -1,9 +1,10 @@
 //! Changes to the steps of a run, and notes. An edited run must equal the run that a user would have made by hand.
 
 use phrase::Phrase;
-use sim::view::{RunRow, StepChange, StepForm, StepsForm, StepsView};
+use sim::view::{Heading, NoteText, RunRow, StepChange, StepForm, StepsForm, StepsView};
 use web_protocol::StepsAct;
 
+use super::notes::look;
 use super::steps::RUNS;
 use super::*;
 
@@ -218,7 +219,7 @@ fn second_click_leaves_out_no_second_step() {
 fn long_change_shows_progress_and_can_be_cancelled() {
     let mut tab = Tab::of_text("cluster etcd nodes=3 seed=1 tick=20ms\n1s put a 1\n60s get a\n");
     let (text, id) = (tab.text(), tab.send_edit(StepsAct::Change(StepChange::LeaveOut(0))));
-    tab.send_edit(StepsAct::Note(1, "typed meanwhile".into()));
+    tab.ask(Request::Title(Heading::new("typed meanwhile", "")));
     while tab.session.run().player().replay_percent() < Some(60) {
         assert!(tab.session.run().is_rerunning(), "it has ended without progress");
         let mut is_over = false;
@@ -226,25 +227,24 @@ fn long_change_shows_progress_and_can_be_cancelled() {
     }
     tab.command(Command::CancelReplay);
     assert!(tab.answer(id).is_err());
-    assert_eq!((tab.text(), tab.list().comparison), (text, None));
-    assert_eq!(tab.row(1).note.as_deref(), Some("typed meanwhile"));
+    assert_eq!((tab.text(), tab.list().comparison), (format!("# typed meanwhile\n{text}"), None));
 }
 
 #[test]
 fn notes_and_edits_survive_a_reload() {
     let mut tab = Tab::after_moves("etcd", CRASH_IN_WRITE);
     let original = tab.rows();
-    tab.edit(StepsAct::Note(0, "first".into()));
-    tab.edit(StepsAct::Note(2, format!("<b>断电\n{}", "é".repeat(999))));
-    let note = Some(format!("<b>断电 {}", "é".repeat(RunRow::NOTE_MAX - 6)));
+    tab.note(0, "first");
+    tab.note(2, &format!("<b>断电\n{}", "é".repeat(999)));
+    let note = Some(format!("<b>断电 {}", "é".repeat(NoteText::CHARS_MAX - 6)));
     tab.change(StepChange::LeaveOut(0));
     let differences = tab.differences();
     let mut tab = tab.reloaded();
-    assert_eq!((tab.differences(), tab.row(1).note), (differences, note.clone()));
+    assert_eq!((tab.differences(), tab.note_of(1)), (differences, note.clone()));
     let mut reader = Tab::of_link(&tab.shared());
     for tab in [&mut tab, &mut reader] {
         tab.change(StepChange::PutBack(0));
-        assert_eq!((tab.row(0).note, tab.row(2).note), (Some("first".into()), note.clone()));
+        assert_eq!((tab.note_of(0), tab.note_of(2)), (Some("first".into()), note.clone()));
         assert_eq!(tab.rows()[..original.len()], original);
     }
     tab.edit(StepsAct::Switch);
@@ -256,7 +256,7 @@ fn only_the_users_change_asks_for_a_copy() {
     for (act, needs_copy) in [
         (StepsAct::OpenStep(0), false),
         (StepsAct::Change(StepChange::Insert(0, "nonsense".into())), false),
-        (StepsAct::Note(0, "mine".into()), true),
+        (StepsAct::AddNote(0, look("storage")), false),
         (StepsAct::Change(StepChange::LeaveOut(0)), true),
     ] {
         let mut tab = Tab::of_text(TYPED);
@@ -324,7 +324,7 @@ fn act_at_random(mut tab: Tab, pick: &mut impl FnMut(usize) -> usize) -> Tab {
         7 => StepChange::Setting(["seed=3", "sync=30ms", "nodes=5", "nodes=2"][pick(4)].into()),
         _ => {
             let moments = tab.form(step).moments;
-            tab.edit(StepsAct::Note(step, fault.into()));
+            tab.note(step, fault);
             StepChange::Stage(
                 step,
                 moments.get(pick(moments.len().max(1))).and_then(|(_, it)| it.clone()),
@@ -376,7 +376,7 @@ fn link_retells_random_edits() {
 fn damaged_commentary_of_a_link_causes_no_panic() {
     let mut sender =
         Tab::of_text("cluster etcd nodes=1 seed=1\n1s put a 1\n2s put a 2\n3s get a\n");
-    sender.edit(StepsAct::Note(2, "a".into()));
+    sender.note(1, "a");
     sender.change(StepChange::LeaveOut(1));
     let link = sender.shared();
     let start = link.view.find("groups ").expect("the link has notes") + "groups ".len();
@@ -395,7 +395,7 @@ fn reload_inside_a_scenario_keeps_the_original() {
     let mut tab = Tab::fresh(TYPED);
     tab.look_at(Node(1));
     tab.go(Move::Step(0));
-    tab.edit(StepsAct::Note(4, "gets 1".into()));
+    tab.note(4, "gets 1");
     let (rows, text) = (tab.rows(), tab.text());
     let id = tab.ask(Request::Flushed);
     assert_eq!(tab.answer(id), Ok(Answer::Done));
@@ -404,7 +404,7 @@ fn reload_inside_a_scenario_keeps_the_original() {
     let mut tab = tab.reloaded();
     assert_ne!(tab.rows()[0], rows[0], "the reload has interrupted the write");
     tab.edit(StepsAct::Switch);
-    assert_eq!((tab.rows(), tab.text(), tab.row(4).note), (rows, text, Some("gets 1".into())));
+    assert_eq!((tab.rows(), tab.text(), tab.note_of(4)), (rows, text, Some("gets 1".into())));
 }
 
 #[test]
@@ -473,7 +473,8 @@ fn restart_without_its_crash_says_that_nothing_happens() {
 #[test]
 fn reload_after_a_note_or_a_look_at_the_original_comes_after_the_last_step() {
     let edit = StepsAct::Change(StepChange::LeaveOut(1));
-    for acts in [vec![StepsAct::Note(0, "mine".into())], vec![edit, StepsAct::Switch]] {
+    let note = StepsAct::Note(NoteText { text: "mine".into(), ..NoteText::default() });
+    for acts in [vec![StepsAct::AddNote(0, look("storage")), note], vec![edit, StepsAct::Switch]] {
         let mut tab = Tab::of_text(TYPED);
         let mut rows = tab.rows();
         tab.go(Move::Step(0));
@@ -486,7 +487,7 @@ fn reload_after_a_note_or_a_look_at_the_original_comes_after_the_last_step() {
         assert_eq!(tab.rows(), rows);
         assert_eq!(
             (tab.list().comparison, tab.list().counterpart.is_some()),
-            (None, acts.len() > 1)
+            (None, acts.contains(&StepsAct::Switch))
         );
     }
 }
@@ -545,7 +546,7 @@ fn step_that_is_added_by_a_button_warns_that_a_later_fault_may_miss_its_stage() 
 #[test]
 fn edit_of_0_9_0_gets_the_values_of_its_original_outcomes() {
     let file = include_bytes!("../../../../../../tests/releases/4e047c65/edited-run.bin");
-    let records = file::unpack(&file[..], u64::MAX).expect("a released file");
+    let (records, _) = file::unpack(&file[..], u64::MAX).expect("a released file");
     let stored = Stored::from_records(records).expect("undamaged").expect("a session");
     let mut tab = Tab::visiting(revive(stored).expect("it goes on").run);
     assert!(tab.session.run().commentary().needs_migration());
