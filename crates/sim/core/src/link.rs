@@ -35,6 +35,10 @@ pub const ENGINE: &str = concat!("quorarium/", env!("CARGO_PKG_VERSION"));
 const CHECKSUM_BYTES: usize = 4;
 /// How many words after a link are tried as not being part of it.
 const WORDS_AFTER_MAX: usize = 32;
+/// The digits of base64url that mail and chat programs take for punctuation.
+const MARKS: [char; 2] = ['_', '-'];
+/// How many marks a link may have gained or lost at its end.
+const MARKS_MAX: usize = 3;
 
 /// The content of a link.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -172,7 +176,8 @@ impl Link {
         first.contains(PREFIX) || text.trim() == first && first.contains('#')
     }
 
-    /// Decodes a link as mail and chat programs deliver it: after a URL, escaped, wrapped, or followed by other text.
+    /// Decodes a link as mail and chat programs deliver it: after a URL, escaped, wrapped, followed by other text,
+    /// or without its final `_` and `-`.
     pub fn decode(text: &str) -> Result<Link, LinkError> {
         let plain = inflate(&checked(payload(&unescaped(text))?)?)?;
         let (content, rest): (Version1, &[u8]) =
@@ -226,8 +231,10 @@ fn checked(payload: &str) -> Result<Vec<u8>, LinkError> {
     let mut end = digits.len();
     for word in words {
         // Markdown marks emphasis with underscores.
-        let marks = word.len() - word.trim_end_matches(['_', '-']).len();
-        let deflated = (0..=marks.min(3)).find_map(|cut| without_checksum(&digits[..end - cut]));
+        let marks = word.len() - word.trim_end_matches(MARKS).len();
+        let deflated = (0..=marks.min(MARKS_MAX))
+            .find_map(|cut| without_checksum(&digits[..end - cut]))
+            .or_else(|| with_lost_marks(&digits[..end], MARKS_MAX));
         if let Some(deflated) = deflated {
             return Ok(deflated);
         }
@@ -236,6 +243,15 @@ fn checked(payload: &str) -> Result<Vec<u8>, LinkError> {
     // A link that ends too early is often followed by punctuation too.
     let goes_on = rest.contains(is_digit);
     Err(if goes_on { LinkError::NotBase64 { position: bytes + 1 } } else { LinkError::Checksum })
+}
+
+/// Tries each ending of up to `count` marks. GitHub, for example, leaves a final `_` out of a bare link.
+fn with_lost_marks(digits: &str, count: usize) -> Option<Vec<u8>> {
+    let count = count.checked_sub(1)?;
+    MARKS.iter().find_map(|mark| {
+        let longer = format!("{digits}{mark}");
+        without_checksum(&longer).or_else(|| with_lost_marks(&longer, count))
+    })
 }
 
 fn without_checksum(digits: &str) -> Option<Vec<u8>> {
