@@ -121,7 +121,7 @@ async function failedDownloads({ address }) {
         same([await hash(page), await page.getByText(/Starting|Loading/).filter({ visible: true }).count()], ["#figure-8", 0], `${file} ${fault}`);
         if (fault !== "cut") return;
         await context.unroute(`**/${file}`);
-        await page.getByRole("button", { name: "Reload" }).click();
+        await page.getByRole("button", { name: /^(start|page)/.test(file) ? "Reload" : "Try again" }).click();
         await shows(page, "story");
       });
     }

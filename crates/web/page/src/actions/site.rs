@@ -61,6 +61,15 @@ pub(crate) async fn why_no_worker() -> Phrase {
     load("worker").await.err().unwrap_or_else(|| words::DOWNLOAD_FAILED.into())
 }
 
+/// Reloads the page if the network or the service worker has it. The browser's error page would replace the web app.
+pub(crate) fn reload_if_available() {
+    spawn_local(async {
+        if Request::get("./").send().await.is_ok_and(|response| response.ok()) {
+            browser::reload();
+        }
+    });
+}
+
 /// Fetches the files of the course once the worker has been downloaded.
 #[hook]
 pub(crate) fn use_course_files(page: &Page) {

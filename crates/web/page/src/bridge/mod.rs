@@ -417,7 +417,7 @@ impl Inner {
 pub(crate) fn why(event: &ErrorEvent) -> Phrase {
     let message = Reflect::get(event, &"message".into()).ok().and_then(|text| text.as_string());
     message.filter(|message| !message.is_empty()).map_or_else(
-        || say!("A part of the page could not be loaded. Check the connection and reload."),
+        || say!("A part of the page could not be loaded. Check the connection and try again."),
         Phrase::from,
     )
 }

@@ -47,7 +47,8 @@ pub(crate) fn paste_stopped(skipped: usize) -> Phrase {
 
 /// index.html has the same two sentences.
 pub(crate) const DOWNLOAD_FAILED: Text =
-    text!("A part of this page could not be downloaded. Check your connection, and reload.");
+    text!("A part of this page could not be downloaded. Check your connection, and try again.");
+pub(crate) const TRY_AGAIN: Text = text!("Try again");
 pub(crate) const FILE_GONE: Text = text!(
     "A part of this page is gone, probably because the site was updated. Reload to get the new version."
 );

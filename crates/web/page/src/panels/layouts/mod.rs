@@ -13,7 +13,7 @@ use phrase::Phrase;
 use yew::prelude::*;
 
 use crate::actions::language::use_language;
-use crate::actions::{Actions, browser};
+use crate::actions::{Actions, browser, site};
 use crate::model::following::View;
 use crate::model::inspected::Panel;
 use crate::model::layout::Layout;
@@ -133,8 +133,8 @@ fn missing(page: &Page, why: &Phrase) -> Html {
                 key="missing"
             >
                 <p role="alert">{ why.html() }</p>
-                <button class="strong" onclick={|_| browser::reload()}>
-                    { words::RELOAD.html() }
+                <button class="strong" onclick={|_| site::reload_if_available()}>
+                    { words::TRY_AGAIN.html() }
                 </button>
             </main>
         </>
