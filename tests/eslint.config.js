@@ -4,8 +4,8 @@ import js from "@eslint/js";
 import globals from "globals";
 
 export default [
-  // Build output.
-  { ignores: ["dist/", "**/target/"] },
+  // Build output, and copies of npm packages.
+  { ignores: ["dist/", "**/target/", "www/vendor/"] },
   js.configs.recommended,
   { files: ["www/**"], languageOptions: { globals: globals.browser } },
   // index.html loads it as a classic script.

@@ -54,6 +54,10 @@ function startWorker() {
   };
 }
 
+// WebAssembly cannot import a module. The promise is kept, so that a later call finishes within the user's click.
+let picture;
+window.importPicture = () => (picture ??= import(`./${meta("picture")}`));
+
 async function start() {
   const [script, wasm] = ["engine-js", "engine-wasm"].map((id) => document.getElementById(id).href);
   try {

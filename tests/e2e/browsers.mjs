@@ -5,6 +5,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { paintOf } from "./figures.mjs";
 import { firefox } from "./firefox.mjs";
 import { SCREEN, check, moment, same, serve, until } from "./harness.mjs";
 import { needs } from "./reference.mjs";
@@ -55,6 +56,18 @@ function middleOf(selector, text, scrolls) {
   if (scrolls) found?.scrollIntoView({ block: "nearest" });
   const box = found?.getBoundingClientRect();
   return box ? [Math.round(box.x + box.width / 2), Math.round(box.y + box.height / 2)] : null;
+}
+
+/** Keeps the next download as a data URL. WebDriver cannot read a browser's downloads. Runs in the page. */
+function keepDownload() {
+  window.download = null;
+  HTMLAnchorElement.prototype.click = () => {};
+  URL.createObjectURL = (blob) => {
+    const reader = new FileReader();
+    reader.onload = () => (window.download = reader.result);
+    reader.readAsDataURL(blob);
+    return "about:blank";
+  };
 }
 
 /** A user with one tab. */
@@ -187,6 +200,30 @@ const JOURNEYS = {
     await other.wander(`${address}nothing`);
     await other.click("Play");
     await other.reads("in the shared run");
+  },
+  async "a picture is saved in each format, also in Chinese, and is copied"(guest, { name }) {
+    const saves = async (button, width, isDark) => {
+      await guest.tab.evaluate(keepDownload);
+      await guest.click(button);
+      const url = await until("the picture", () => guest.tab.evaluate(() => window.download));
+      const png = Buffer.from(url.split(",")[1], "base64");
+      const { SCREENSHOTS } = process.env;
+      if (SCREENSHOTS) await writeFile(join(SCREENSHOTS, `${name}-picture-${width}.png`), png);
+      same(await paintOf(png), { width, isDark, isDrawn: true }, "the picture");
+    };
+    await guest.writes();
+    await guest.click("Share");
+    await saves("Save picture", 1600, false);
+    await guest.click("Copy picture");
+    await guest.sees(".share-picture [role=status]", "in the clipboard");
+    await guest.click("Close", ".card button");
+    await guest.open("#figure-8/7");
+    await guest.sees("[data-arrived=true]");
+    await guest.click("中文");
+    await guest.click("复制链接");
+    await guest.click("深色", ".card button");
+    await guest.click("手机", ".card button");
+    await saves("保存图片", 780, true);
   },
   async "an archive opens from its file, and has a verdict"(guest) {
     await guest.click("Open a data directory");

@@ -16,6 +16,7 @@ import { damage } from "./damage.mjs";
 import { disk } from "./disk.mjs";
 import { editor } from "./editor.mjs";
 import { ensemble } from "./ensemble.mjs";
+import { figures } from "./figures.mjs";
 import { kubernetes } from "./kubernetes.mjs";
 import { languages } from "./languages.mjs";
 import { large } from "./large.mjs";
@@ -55,7 +56,7 @@ const GROUPS = {
   browsers, tutorial, stories, randomUsers, arrival, usersWork, editor, course, tryIt, exercises, play, disk, crashTest,
   looks, languages, layouts, manual, sources, live, requests, moments, pictures, panels, storage, workbench, sharing,
   steps, whatIf, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs,
-  overTime, twoLists, large, building, session,
+  overTime, twoLists, large, figures, building, session,
 };
 
 const all = Object.entries(GROUPS).flatMap(([group, cases]) => cases.map((one) => ({ ...one, group })));

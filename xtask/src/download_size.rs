@@ -64,7 +64,17 @@ fn check_sizes(folder: &str, files: &[(String, u64)]) -> Result<(), Failure> {
 
 /// Whether a first visit loads this file in addition to the two programs.
 fn is_asset(name: &str) -> bool {
-    let later = ["card", "scenarios", "sources", "samples", "reader", "decoder", "words"];
+    let later = [
+        "card",
+        "scenarios",
+        "sources",
+        "samples",
+        "reader",
+        "decoder",
+        "words",
+        "picture",
+        "rasterizer",
+    ];
     !is_program(name)
         && (name == "index.html" || !name.contains(".html"))
         && !later.iter().any(|one| name.starts_with(one))

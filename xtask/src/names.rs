@@ -14,9 +14,11 @@ pub(crate) const DOCUMENT: &str = "index.html";
 pub(crate) const SCENARIOS: &str = "scenarios.txt";
 /// All style sheets in www/css, concatenated.
 pub(crate) const STYLES: &str = "styles.css";
+/// The library that turns elements into a PNG.
+pub(crate) const RASTERIZER: &str = "rasterizer.js";
 /// The files that Trunk does not hash, each with the files that refer to it. A file must precede its referrers, because
 /// renaming it changes their content.
-const FILES: [(&str, &[&str]); 16] = [
+const FILES: [(&str, &[&str]); 18] = [
     ("worker_bg.wasm", &["worker.js"]),
     ("worker.js", &["worker_loader.js"]),
     ("worker_loader.js", &[DOCUMENT]),
@@ -26,6 +28,8 @@ const FILES: [(&str, &[&str]); 16] = [
     ("decoder_bg.wasm", &["decoder.js"]),
     ("decoder.js", &["decoder_loader.js"]),
     ("decoder_loader.js", &[DOCUMENT]),
+    (RASTERIZER, &["picture.js", DOCUMENT]),
+    ("picture.js", &[DOCUMENT]),
     (SCENARIOS, &[DOCUMENT]),
     (STYLES, &[DOCUMENT]),
     ("sources.txt", &[DOCUMENT]),
@@ -115,7 +119,7 @@ mod tests {
         let folder = std::env::temp_dir().join(format!("names-{}", std::process::id()));
         let (one, other) = (site(&folder, "one"), site(&folder, "other"));
         let changed: Vec<&String> = one.iter().filter(|name| !other.contains(name)).collect();
-        assert_eq!(one.len(), 10);
+        assert_eq!(one.len(), 12);
         assert!(matches!(changed[..], [name] if name.starts_with("worker_loader-")), "{changed:?}");
     }
 }

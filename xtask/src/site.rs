@@ -6,7 +6,7 @@ use std::fs;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use crate::names::{self, DOCUMENT, SCENARIOS, STYLES};
+use crate::names::{self, DOCUMENT, RASTERIZER, SCENARIOS, STYLES};
 use crate::tools::Tool;
 use crate::{Failure, process, words};
 
@@ -65,6 +65,7 @@ pub(crate) fn finish() -> Result<ExitCode, Failure> {
     let folder = folder.map_err(|_| "TRUNK_STAGING_DIR is not set: only Trunk runs finish-site")?;
     fs::write(folder.join(SCENARIOS), words::stories::gallery()?)?;
     fs::write(folder.join(STYLES), styles()?)?;
+    fs::write(folder.join(RASTERIZER), rasterizer()?)?;
     names::shorten_scripts(&folder)?;
     names::name_by_content(&folder)?;
     if let Ok(address) = env::var("QUORARIUM_PROJECT") {
@@ -74,6 +75,13 @@ pub(crate) fn finish() -> Result<ExitCode, Failure> {
     crate::manual::add(&folder)?;
     words::site::add_languages(&folder)?;
     Ok(ExitCode::SUCCESS)
+}
+
+/// Returns the library after its license, which must be in every copy.
+fn rasterizer() -> Result<String, Failure> {
+    let license = fs::read_to_string("www/vendor/modern-screenshot/LICENSE")?;
+    let code = fs::read_to_string("www/vendor/modern-screenshot/index.mjs")?;
+    Ok(format!("/* modern-screenshot\n{license}*/\n{code}"))
 }
 
 /// Concatenates the style sheets in layer order. Stripping comments and indentation halves their compressed size.

@@ -14,6 +14,7 @@ pub(crate) mod keyboard;
 pub(crate) mod language;
 pub(crate) mod live;
 pub(crate) mod navigation;
+pub(crate) mod picture;
 pub(crate) mod presence;
 pub(crate) mod reader;
 pub(crate) mod scenarios;

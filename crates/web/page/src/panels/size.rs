@@ -22,6 +22,8 @@ pub(crate) fn watch(element: &Element, changed: impl Fn() + 'static) -> Option<W
     let callback = Closure::<dyn FnMut(JsValue)>::new(move |_| changed());
     let observer = ResizeObserver::new(callback.as_ref().unchecked_ref()).ok()?;
     observer.observe(element);
+    // www/picture.js gives such an element the size that it has in a picture.
+    element.set_attribute("data-measured", "").ok()?;
     Some(Watch { observer, _callback: callback })
 }
 

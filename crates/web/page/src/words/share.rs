@@ -1,4 +1,4 @@
-//! UI text for the Share dialog, and its output formats: Markdown, issue text and an iframe.
+//! UI text for the Share dialog, and its output formats: Markdown, issue text, an iframe and a picture's name.
 
 use phrase::{Text, text};
 use sim_view::Condition;
@@ -6,7 +6,7 @@ use sim_view::Condition;
 use crate::model::card::SharedRun;
 use crate::model::invariants::firsts;
 
-use super::quantity::time;
+use super::quantity::{count, time};
 use super::{EngineText, NAME, sentences};
 
 pub(crate) const SAVE: Text = text!("Save to a file");
@@ -32,10 +32,43 @@ pub(crate) const LINK: Text = text!("Link");
 pub(crate) const MARKDOWN: Text = text!("Markdown");
 pub(crate) const ISSUE: Text = text!("Text for an issue");
 pub(crate) const FRAME: Text = text!("For a web page");
+pub(crate) const MARKDOWN_TEXT: Text =
+    text!("This shows the picture as a link. Save the picture next to your Markdown file.");
+pub(crate) const PICTURE_TEXT: Text =
+    text!("A picture shows the open view with its sentence, and no controls.");
+pub(crate) const PICTURE_LIGHT: Text = text!("picture" => "Light");
+pub(crate) const PICTURE_DARK: Text = text!("picture" => "Dark");
+pub(crate) const PICTURE_WIDE: Text = text!("picture" => "Wide");
+pub(crate) const PICTURE_PHONE: Text = text!("picture" => "For a phone");
+pub(crate) const SAVE_PICTURE: Text = text!("Save picture");
+pub(crate) const COPY_PICTURE: Text = text!("Copy picture");
+pub(crate) const PICTURE_WAIT: Text = text!("Drawing the picture…");
+pub(crate) const PICTURE_SAVED: Text = text!("The picture is saved.");
+pub(crate) const PICTURE_COPIED: Text = text!("The picture is in the clipboard.");
+pub(crate) const PICTURE_NOT_COPIED: Text =
+    text!("This browser did not let the page copy. Save the picture instead.");
+pub(crate) const PICTURE_FAILED: Text =
+    text!("The picture could not be drawn. The browser's console has the error.");
 pub(crate) const SEEN: Text = text!("What happened");
 pub(crate) const SEEN_HERE: Text = text!("(Say here what you saw, and what you expected.)");
 pub(crate) const STEPS_TO_IT: Text = text!("How to see it");
 pub(crate) const STEPS_AS_TEXT: Text = text!("The same as a file for `quorarium run FILE.scn`:");
+
+/// The length of the longest message in Discord.
+pub(crate) const CHAT_LINK_MAX: usize = 2_000;
+/// With four bytes for each character, a file name stays below the usual limit of 255 bytes.
+const FILE_TITLE_MAX: usize = 50;
+
+pub(crate) fn link_length(characters: usize) -> String {
+    said!("The link has {} characters.", count(characters as u64))
+}
+
+pub(crate) fn long_link() -> String {
+    said!(
+        "Some chat apps reject more than {} characters. Send the file there: see below.",
+        count(CHAT_LINK_MAX as u64)
+    )
+}
 
 /// Names a run without a title. Some languages have another word for the servers of each engine.
 pub(super) fn cluster(engine: &str, servers: usize, is_raft: bool) -> String {
@@ -97,13 +130,33 @@ impl RunReport {
     }
 }
 
-/// Writes the run in Markdown: `[Lost leader, 2.3 s](https://…)`.
-pub(crate) fn markdown(RunReport { title, at, .. }: &RunReport, address: &str) -> String {
-    format!(
-        "[{}, {at}]({})",
-        escaped(title, "\\[]`*_<>", |sign| format!("\\{sign}")),
-        in_brackets(address)
-    )
+/// Names the file of a picture: `lost-leader-2-3-s.png`. The time tells the pictures of one run apart.
+///
+/// The name has only letters, digits and hyphens, so it needs no escaping in a path, a shell or Markdown.
+pub(crate) fn picture_file(RunReport { title, at, .. }: &RunReport) -> String {
+    let mut name = String::new();
+    for one in title.chars().take(FILE_TITLE_MAX).chain([' ']).chain(at.chars()) {
+        if one.is_alphanumeric() {
+            name.push(one.to_ascii_lowercase());
+        } else if !name.is_empty() && !name.ends_with('-') {
+            name.push('-');
+        }
+    }
+    name + ".png"
+}
+
+/// Writes the picture and its link in Markdown: `[![Lost leader, 2.3 s](lost-leader-2-3-s.png)](https://…)`.
+pub(crate) fn linked_picture(run: &RunReport, address: &str) -> String {
+    format!("[![{}]({})]({})", label(run), picture_file(run), in_brackets(address))
+}
+
+/// Writes the link in Markdown: `[Lost leader, 2.3 s](https://…)`.
+fn markdown(run: &RunReport, address: &str) -> String {
+    format!("[{}]({})", label(run), in_brackets(address))
+}
+
+fn label(RunReport { title, at, .. }: &RunReport) -> String {
+    format!("{}, {at}", escaped(title, "\\[]`*_<>&~|$", |sign| format!("\\{sign}")))
 }
 
 /// Escapes a URL for use inside Markdown parentheses.
@@ -176,6 +229,27 @@ mod tests {
              title=\"a](b) &#60;i&#62;&#34;c&#34;\" width=\"100%\" height=\"680\" loading=\"lazy\" \
              allow=\"clipboard-write\"></iframe>"
         );
+    }
+
+    #[test]
+    fn markdown_wraps_the_saved_picture_in_its_link() {
+        assert_eq!(
+            linked_picture(&seen("![a](b) &lt;"), "https://lab.example/#s1=abc"),
+            "[![!\\[a\\](b) \\&lt;, 2.3 s](a-b-lt-2-3-s.png)](https://lab.example/#s1=abc)"
+        );
+    }
+
+    #[test]
+    fn a_file_name_keeps_only_the_letters_and_digits_of_a_title() {
+        for (title, file) in [
+            ("Lost leader", "lost-leader-2-3-s.png"),
+            ("../../.ssh/a\u{202e}gnp.exe\n", "ssh-a-gnp-exe-2-3-s.png"),
+            ("压缩：key", "压缩-key-2-3-s.png"),
+            ("-*?", "2-3-s.png"),
+        ] {
+            assert_eq!(picture_file(&seen(title)), file);
+        }
+        assert!(picture_file(&seen(&"𠀀".repeat(200))).len() < 255);
     }
 
     #[test]

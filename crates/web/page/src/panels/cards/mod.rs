@@ -3,6 +3,7 @@
 mod branches;
 mod help;
 pub(crate) mod invariants;
+mod picture;
 mod sandbox;
 mod sessions;
 mod share;

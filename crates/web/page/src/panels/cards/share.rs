@@ -1,4 +1,4 @@
-//! The Share dialog, which offers the run as a link, Markdown, issue text or an iframe.
+//! The Share dialog, which offers the run as a link, Markdown, issue text, an iframe, a picture or a file.
 
 use std::rc::Rc;
 
@@ -11,13 +11,15 @@ use yew::prelude::*;
 use crate::actions::scenarios::fetch_text;
 use crate::actions::{Actions, browser, use_actions};
 use crate::model::address::Address;
-use crate::model::card::Share;
+use crate::model::card::{Share, SharedRun};
 use crate::model::page::PageEvent;
 use crate::panels::field::Field;
 use crate::panels::glyph::drawn;
-use crate::panels::text::ToHtml as _;
+use crate::panels::text::{ToHtml as _, around, within};
 use crate::words::{self, RunReport};
 use web_protocol::{Answer, Caption, Request};
+
+use super::picture::Picture;
 
 /// Draws the link and its formats, or the error.
 pub(super) fn share(actions: &Actions, share: &Share) -> Html {
@@ -33,6 +35,9 @@ pub(super) fn share(actions: &Actions, share: &Share) -> Html {
                 <>
                     <p>{ words::SHARE_REFUSED.html() }</p>
                     <pre>{ why }</pre>
+                    <Picture
+                        file={words::picture_file(&RunReport::of(&SharedRun::of(&actions.page())))}
+                    />
                 </>
             }
         }
@@ -88,7 +93,7 @@ impl Form {
     fn text(self, run: &RunReport, address: &str, scenario: Option<&str>) -> Option<String> {
         match self {
             Form::Link => Some(address.to_owned()),
-            Form::Markdown => Some(words::markdown(run, address)),
+            Form::Markdown => Some(words::linked_picture(run, address)),
             Form::Issue => scenario.map(|scenario| words::issue(run, address, scenario)),
             Form::Frame => Some(words::frame(run, address)),
         }
@@ -127,11 +132,9 @@ fn Shared(props: &Props) -> Html {
         }
     });
     let title = if title.is_empty() { &props.report.title } else { title }.clone();
-    let text = form.text(
-        &RunReport { title, ..props.report.clone() },
-        &browser::address_of(hash),
-        scenario.as_deref(),
-    );
+    let report = RunReport { title, ..props.report.clone() };
+    let address = browser::address_of(hash);
+    let text = form.text(&report, &address, scenario.as_deref());
     let is_copied = props.copied == Some(true) && *copied == text;
     let copy = {
         let (actions, text) = (actions.clone(), text.clone());
@@ -182,8 +185,27 @@ fn Shared(props: &Props) -> Html {
             if props.copied == Some(false) {
                 <p role="status">{ words::SHARE_BY_HAND.html() }</p>
             }
+            if is_link(&props.hash) {
+                { length(&address) }
+            }
+            if *form == Form::Markdown {
+                { within("p", "", words::MARKDOWN_TEXT) }
+            }
+            <Picture
+                file={words::picture_file(&report)}
+            />
         </>
     }
+}
+
+/// Draws a link's length, and suggests the file in place of a long link.
+fn length(address: &str) -> Html {
+    let advice = (address.len() > words::CHAT_LINK_MAX).then(words::long_link);
+    let parts = vec![
+        words::link_length(address.len()).into(),
+        within("b", "undecided", advice.unwrap_or_default()),
+    ];
+    around("p", "link-length", parts)
 }
 
 /// Draws the fields for the sender's words. `link` has the link and its title, and follows what is typed.
