@@ -117,6 +117,10 @@ async function everyView(visitor) {
     await visitor.show(view);
     await showsInBothWidths(visitor, "Share", wanted);
   }
+  await visitor.show("Storage");
+  await visitor.show("Key index");
+  await page.getByText("All keys and values").click();
+  await showsInBothWidths(visitor, "Share", "keyvalue");
   for (const [view, wanted] of [["Cluster", "follower"], ["Over time", "To replay"]]) {
     await page.locator(".server-head").getByRole("button", { name: view, exact: true }).click();
     await showsInBothWidths(visitor, "Share", wanted);

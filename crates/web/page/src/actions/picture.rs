@@ -1,7 +1,7 @@
 //! Saves or copies the open view as a PNG. www/picture.js draws it, and is loaded when Share first opens.
 
-use js_sys::{Array, Function, Promise, Reflect};
-use phrase::Phrase;
+use js_sys::{Function, Promise, Reflect};
+use phrase::{Phrase, Text};
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::JsFuture;
 
@@ -19,28 +19,31 @@ pub(crate) struct Format {
 /// Returns the module that draws pictures.
 pub(crate) async fn load() -> Result<JsValue, Phrase> {
     // A browser never repeats an import that has failed, and does not say why it failed.
-    site::load("picture").await?;
-    site::load("rasterizer").await?;
+    for script in ["picture", "rasterizer"] {
+        site::load(script).await?;
+    }
     call(&browser::window(), "importPicture", Format::default()).await.map_err(not_drawn)
 }
 
-/// Downloads the picture as a file.
-pub(crate) async fn save(name: &str, format: Format) -> Result<(), Phrase> {
-    let picture = call(&load().await?, "draw", format).await.map_err(not_drawn)?;
-    browser::save(name, picture.unchecked_ref()).map_err(not_drawn)
-}
-
-/// Copies the picture to the clipboard.
-pub(crate) async fn copy(format: Format) -> Result<(), Phrase> {
-    let is_copied = call(&load().await?, "copy", format).await.map_err(not_drawn)?;
-    if is_copied.is_truthy() { Ok(()) } else { Err(words::PICTURE_NOT_COPIED.into()) }
+/// Downloads the picture as `file`, or else copies it to the clipboard. Returns what to tell the user.
+pub(crate) async fn take(file: Option<&str>, format: Format) -> Result<Text, Phrase> {
+    let function = if file.is_some() { "draw" } else { "copy" };
+    let result = call(&load().await?, function, format).await.map_err(not_drawn)?;
+    let Some(file) = file else {
+        let is_copied = result.is_truthy();
+        return Ok(if is_copied { words::PICTURE_COPIED } else { words::PICTURE_NOT_COPIED });
+    };
+    browser::save(file, result.unchecked_ref()).map_err(not_drawn)?;
+    Ok(words::PICTURE_SAVED)
 }
 
 /// Calls an asynchronous function of a script.
-async fn call(owner: &JsValue, name: &str, format: Format) -> Result<JsValue, JsValue> {
-    let function: Function = Reflect::get(owner, &name.into())?.dyn_into()?;
-    let arguments = Array::of2(&format.is_dark.into(), &format.is_for_phone.into());
-    JsFuture::from(Promise::resolve(&function.apply(owner, &arguments)?)).await
+fn call(owner: &JsValue, name: &str, format: Format) -> JsFuture {
+    let result = Reflect::get(owner, &name.into()).and_then(|function| {
+        let function: &Function = function.unchecked_ref();
+        function.call2(owner, &format.is_dark.into(), &format.is_for_phone.into())
+    });
+    JsFuture::from(result.map_or_else(|error| Promise::reject(&error), JsCast::unchecked_into))
 }
 
 #[expect(clippy::needless_pass_by_value, reason = "for `map_err`")]

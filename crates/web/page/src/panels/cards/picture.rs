@@ -26,33 +26,40 @@ pub(super) struct Props {
 #[component]
 pub(super) fn Picture(props: &Props) -> Html {
     use_language();
-    let format = use_state(|| LAST_FORMAT.get());
+    let format = LAST_FORMAT.get();
     let status = use_state(Phrase::default);
     // Safari lets a page copy only during a click, which a download would outlast. A click reports any error.
     use_effect_with((), |()| spawn_local(async { drop(picture::load().await) }));
     let choice = |word: Text, wanted: Format| {
-        let chosen = format.setter();
+        let status = status.setter();
         let onclick = Callback::from(move |_| {
             LAST_FORMAT.set(wanted);
-            chosen.set(wanted);
+            // This also draws the choice.
+            status.set(Phrase::default());
         });
         html! {
-            <button aria-pressed={(*format == wanted).to_string()} {onclick}>
-                { word.html() }
-            </button>
+            <button aria-pressed={(format == wanted).to_string()} {onclick}>{ word.html() }</button>
         }
     };
     let themes = vec![
-        choice(words::PICTURE_LIGHT, Format { is_dark: false, ..*format }),
-        choice(words::PICTURE_DARK, Format { is_dark: true, ..*format }),
+        choice(words::PICTURE_LIGHT, Format { is_dark: false, ..format }),
+        choice(words::PICTURE_DARK, Format { is_dark: true, ..format }),
     ];
     let widths = vec![
-        choice(words::PICTURE_WIDE, Format { is_for_phone: false, ..*format }),
-        choice(words::PICTURE_PHONE, Format { is_for_phone: true, ..*format }),
+        choice(words::PICTURE_WIDE, Format { is_for_phone: false, ..format }),
+        choice(words::PICTURE_PHONE, Format { is_for_phone: true, ..format }),
     ];
     let taking = |file: Option<String>| {
         let status = status.setter();
-        Callback::from(move |_| spawn_local(take(file.clone(), status.clone())))
+        Callback::from(move |_| {
+            let file = file.clone();
+            let status = status.clone();
+            status.set(words::PICTURE_WAIT.into());
+            spawn_local(async move {
+                let done = picture::take(file.as_deref(), format).await;
+                status.set(done.map_or_else(|why| why, Phrase::from));
+            });
+        })
     };
     let buttons = vec![
         button("", words::SAVE_PICTURE, taking(Some(props.file.clone()))),
@@ -69,15 +76,4 @@ pub(super) fn Picture(props: &Props) -> Html {
         around("div", "choices", buttons),
     ];
     around("div", "share-picture", parts)
-}
-
-/// Saves the picture as `file`, or else copies it.
-async fn take(file: Option<String>, status: UseStateSetter<Phrase>) {
-    status.set(words::PICTURE_WAIT.into());
-    let format = LAST_FORMAT.get();
-    let done = match file {
-        Some(file) => picture::save(&file, format).await.map(|()| words::PICTURE_SAVED),
-        None => picture::copy(format).await.map(|()| words::PICTURE_COPIED),
-    };
-    status.set(done.map_or_else(|why| why, Phrase::from));
 }
