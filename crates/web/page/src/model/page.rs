@@ -305,7 +305,11 @@ impl Page {
             PageEvent::Dismiss(reminder) => _ = self.dismissed.insert(reminder),
             PageEvent::NoticeRead => self.notice = None,
             PageEvent::RefusalRead => self.refusal = None,
-            PageEvent::Go(layout) => self.go(layout),
+            PageEvent::Go(layout) => {
+                // The workbench needs none of the files that another layout has failed to download.
+                self.missing = None;
+                self.go(layout);
+            }
             PageEvent::Loading(origin, step) => self.load(origin, step),
             PageEvent::Left(layout) => self.leave(layout),
             PageEvent::Loaded => self.navigation.is_loading = false,
