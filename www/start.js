@@ -43,10 +43,19 @@ if (meta(root.lang)) {
   document.head.append(Object.assign(document.createElement("link"), words));
 }
 
+// Only a release build names a service worker. The reader of an embedded run has not asked for a copy of the site.
+async function registerServiceWorker() {
+  if (!meta("service-worker") || top !== self || /[?&]embed=1(&|$)/.test(location.search)) return;
+  // Without HTTPS there is no such API, and blocked storage forbids it.
+  await navigator.serviceWorker?.register(meta("service-worker"));
+}
+
 // Starts the worker early, so that it downloads in parallel. The UI later takes it over, with its queued events.
 function startWorker() {
   const [worker, early] = [new Worker(meta("worker"), { type: "module" }), []];
   worker.onmessage = worker.onerror = (event) => early.push(event);
+  // The first message ends the downloads that the user waits for.
+  worker.addEventListener("message", () => registerServiceWorker().catch(console.warn), { once: true });
   window.takeWorker = () => {
     delete window.takeWorker;
     queueMicrotask(() => early.forEach((event) => worker.dispatchEvent(event)));

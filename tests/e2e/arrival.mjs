@@ -213,7 +213,7 @@ export const arrival = [
   { claim: "arrival: a sample that arrives after the user has left changes nothing", test: at("", lateSample) },
   { claim: "arrival: a focused link keeps its address when the cluster appears", test: ({ address }) => inWindow((context) => earlyClick(context, address)) },
   { claim: "arrival: links open as chat programs deliver them, and a refused link stays", test: at("", changedLinks) },
-  { claim: "arrival: a failed download gets its sentence, keeps the address and offers a reload", test: failedDownloads },
+  { claim: "arrival: a failed download gets its sentence, keeps the address and can be tried again", test: failedDownloads },
   { claim: "arrival: a sandbox, a local file and an old browser each get their sentence", test: (place) => inWindow((context) => cannotStart(context, place)) },
   { claim: "arrival: the whole course opens without a network", test: at("", offline) },
   { claim: "arrival: a hidden or paused page does nothing, unless a script drives it", test: ({ address }) => inWindow((context) => rests(context, address)) },

@@ -8,6 +8,7 @@ import { fileURLToPath } from "node:url";
 import { paintOf } from "./figures.mjs";
 import { firefox } from "./firefox.mjs";
 import { SCREEN, check, moment, same, serve, until } from "./harness.mjs";
+import { needsServiceWorker } from "./offline.mjs";
 import { needs } from "./reference.mjs";
 import { webkit } from "./webkit.mjs";
 
@@ -225,6 +226,21 @@ const JOURNEYS = {
     await guest.click("手机", ".card button");
     await saves("保存图片", 780, true);
   },
+  async "after one visit, the saved cluster and a sample open without a network"(guest, { directory, server }) {
+    await needsServiceWorker(directory);
+    await guest.writes();
+    await until("the service worker", () => guest.tab.evaluate(() => !!navigator.serviceWorker.controller));
+    server.disconnect();
+    await guest.tab.reload();
+    await guest.sees(".notice", "No acknowledged write is lost");
+    await guest.reads("without a network");
+    await guest.click("中文");
+    await guest.click("分享");
+    await guest.click("复制图片");
+    await guest.sees(".share-picture [role=status]", "已复制");
+    await guest.open("#sample/kubernetes-snapshot");
+    await guest.sees(".treemap button");
+  },
   async "an archive opens from its file, and has a verdict"(guest) {
     await guest.click("Open a data directory");
     await guest.sees("label.choice");
@@ -293,7 +309,7 @@ async function visit(kind, directory, journey) {
   try {
     const guest = await arrive(server.address);
     await guest.sees("[data-layout=welcome] .node");
-    await journey(guest, { arrive, address: server.address, name: kind.name });
+    await journey(guest, { arrive, address: server.address, name: kind.name, directory, server });
     same(await guest.tab.evaluate(() => localStorage.errors ?? ""), "", "errors in the browser's console");
     for (const { tab } of guests) await tab.close();
   } catch (error) {

@@ -34,6 +34,7 @@ import { manual } from "./manual.mjs";
 import { messages } from "./messages.mjs";
 import { moments } from "./moments.mjs";
 import { sharing } from "./sharing.mjs";
+import { offline } from "./offline.mjs";
 import { overTime } from "./over-time.mjs";
 import { panels } from "./panels.mjs";
 import { pictures } from "./pictures.mjs";
@@ -56,7 +57,7 @@ const GROUPS = {
   browsers, tutorial, stories, randomUsers, arrival, usersWork, editor, course, tryIt, exercises, play, disk, crashTest,
   looks, languages, layouts, manual, sources, live, requests, moments, pictures, panels, storage, workbench, sharing,
   steps, whatIf, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs,
-  overTime, twoLists, large, figures, building, session,
+  overTime, twoLists, large, figures, offline, building, session,
 };
 
 const all = Object.entries(GROUPS).flatMap(([group, cases]) => cases.map((one) => ({ ...one, group })));

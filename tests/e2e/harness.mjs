@@ -50,7 +50,12 @@ export async function serve(directory, change = (_, body) => body) {
     }
   });
   await new Promise((listening) => server.listen(0, "127.0.0.1", listening));
-  return { address: `http://127.0.0.1:${server.address().port}/`, close: () => server.close() };
+  return {
+    address: `http://127.0.0.1:${server.address().port}/`,
+    close: () => server.close(),
+    /** Also ends the open connections, as if the network were gone. */
+    disconnect: () => server.close().closeAllConnections(),
+  };
 }
 
 /** Numbers from a seed: a run can be repeated. */
@@ -80,7 +85,8 @@ function yieldOften() {
   Date.now = () => now() + (skew += 17);
 }
 
-export const SCREEN = { viewport: { width: 1366, height: 860 } };
+/** A service worker would copy the whole site in each test, and would hide the requests that tests intercept. */
+export const SCREEN = { viewport: { width: 1366, height: 860 }, serviceWorkers: "block" };
 
 /** Adds what every test's browser has. */
 async function prepared(context) {

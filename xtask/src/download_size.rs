@@ -74,6 +74,7 @@ fn is_asset(name: &str) -> bool {
         "words",
         "picture",
         "rasterizer",
+        "service-worker",
     ];
     !is_program(name)
         && (name == "index.html" || !name.contains(".html"))

@@ -21,6 +21,7 @@ mod layers;
 mod lint;
 mod manual;
 mod names;
+mod offline;
 mod playwright;
 mod process;
 mod progress;

@@ -1,5 +1,5 @@
 //! Builds the static site. Trunk does the build, and then calls `cargo xtask finish-site` (`[[hooks]]` in Trunk.toml)
-//! to add the gallery, the style sheet, the documentation and the translations.
+//! to add the gallery, the style sheet, the documentation, the translations and the service worker.
 
 use std::env;
 use std::fs;
@@ -74,6 +74,10 @@ pub(crate) fn finish() -> Result<ExitCode, Failure> {
     }
     crate::manual::add(&folder)?;
     words::site::add_languages(&folder)?;
+    // A cached quick build would only hide a developer's changes.
+    if env::var("TRUNK_PROFILE").is_ok_and(|profile| profile == "release") {
+        crate::offline::add(&folder)?;
+    }
     Ok(ExitCode::SUCCESS)
 }
 

@@ -60,7 +60,9 @@ impl Site {
             let bytes = file
                 .range(0, file.len())
                 .map_err(|error| Failure::Usage(format!("{name}: cannot read {path}: {error}")))?;
-            site.files.insert(path.to_owned(), bytes.to_vec());
+            let is_document = content_type(path).starts_with("text/html");
+            let bytes = if is_document { without_service_worker(&bytes) } else { bytes.to_vec() };
+            site.files.insert(path.to_owned(), bytes);
         }
         site.policy = policy_of(&String::from_utf8_lossy(&site.files[INDEX]));
         Ok(site)
@@ -82,6 +84,17 @@ impl Site {
     pub(super) fn policy(&self) -> Option<&str> {
         self.policy.as_deref()
     }
+}
+
+/// Removes the element that names the service worker. A local server needs no network, and the service worker would
+/// still answer at this port after `lab` has ended.
+fn without_service_worker(page: &[u8]) -> Vec<u8> {
+    let text = String::from_utf8_lossy(page);
+    let Some((before, rest)) = text.split_once(r#"<meta name="service-worker""#) else {
+        return page.to_vec();
+    };
+    let after = rest.split_once('>').map_or("", |(_, after)| after);
+    [before, after].concat().into_bytes()
 }
 
 /// Extracts the policy from `<meta http-equiv="Content-Security-Policy">`.
@@ -144,6 +157,16 @@ mod tests {
         assert_eq!((page.bytes, page.caching), (&b"manual"[..], "no-cache"));
         // Without the slash, the page's relative links would break.
         assert_eq!((site.file("docs"), site.file("other/")), (None, None));
+    }
+
+    #[test]
+    fn no_document_of_lab_names_a_service_worker() {
+        let page = r#"<head><meta name="service-worker" content="service-worker-1.js"></head>"#;
+        let archive = archive(&[("q/index.html", page), ("q/zh-CN.html", page)]);
+        let site = Site::unpack("site.tar", &archive).unwrap();
+        for path in ["", "zh-CN.html"] {
+            assert_eq!(site.file(path).unwrap().bytes, b"<head></head>");
+        }
     }
 
     #[test]
