@@ -63,8 +63,8 @@ async function journey(visitor) {
   await visitor.output(`restart ${leader}`);
   await page.locator(`#server-${leader}`).click();
   await page.locator(".phases p", { hasText: `${leader} joined at` }).getByText("a DIFF of").waitFor();
-  await visitor.show("Recovery");
-  await page.locator(".boot-steps", { hasText: 'create "/greeting"' }).waitFor();
+  await visitor.show("Storage");
+  await page.locator(".inside .tree", { hasText: "greeting" }).waitFor();
   await speaksZab(page, "recovery");
   await visitor.show("Sessions");
   await page.getByText(`The leader ${foretold} counts the time`).waitFor();

@@ -362,7 +362,7 @@ export class Visitor {
 
   /** Chooses the inside of the selected server, so that no election or partition opens the cluster view. */
   async stayInside() {
-    await this.choose("internals", /^(Recovery|启动恢复)$/);
+    await this.choose("internals", /^(Messages|消息)$/);
     await this.page.locator(".server-head .who > button").click();
     await this.page.locator(".server-body[data-tab=storage]").waitFor();
   }

@@ -75,7 +75,7 @@ async function etcd(visitor, screen) {
   await page.locator("#server-n1").click();
   check((await visitor.type("crsh n1")).includes("crash"), "a refusal has its suggestion");
   await tabs(visitor, screen, { servers: "对比服务器", raft: "Raft 日志", loop: "Ready 循环",
-    wal: "预写日志", database: "数据库", keys: "key 索引", recovery: "启动恢复" });
+    wal: "预写日志", database: "数据库", keys: "key 索引" });
   for (const drawer of ["console", "events", "invariants"]) {
     await visitor.drawer(drawer);
     await looked(visitor, screen, drawer);
@@ -117,7 +117,7 @@ async function zookeeper(visitor, screen) {
   await visitor.output("create /greeting hello");
   await visitor.call("pause");
   await tabs(visitor, screen, { ensemble: "集群", "zookeeper-servers": "对比服务器",
-    log: "事务日志", tree: "数据树", "zookeeper-sessions": "会话", restore: "启动恢复",
+    log: "事务日志", tree: "数据树", "zookeeper-sessions": "会话",
     leader: "leader 与 quorum" });
   await fromTopBar(visitor, "打开数据目录");
   await button(page.getByRole("group", { name: "ZooKeeper" }), "末尾不完整").click();

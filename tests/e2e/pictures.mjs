@@ -2,7 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { check, same, until } from "./harness.mjs";
-import { accessible, fromTopBar, picture, onEveryScreen } from "./looks.mjs";
+import { accessible, picture, onEveryScreen } from "./looks.mjs";
 import { visit } from "./session.mjs";
 
 /** A torn record, and later a flipped bit. */
@@ -33,11 +33,6 @@ const BEHIND = `cluster etcd nodes=3 seed=5 snapshot-count=20 catch-up=5
 /** Opens a scenario in the workbench and goes to a time. */
 async function at(visitor, scenario, seconds) {
   await visitor.call("load", scenario);
-  if (scenario === POWER_CUT) {
-    // The top bar has this button only once the story is on the screen.
-    await visitor.page.locator(".say h2").waitFor();
-    await fromTopBar(visitor, "Open in workbench");
-  }
   await visitor.call("play", 10);
   await until(`${seconds} s`, async () => Number((await visitor.state()).virtual_ns) >= seconds * 1e9);
   await visitor.call("pause");
@@ -65,16 +60,9 @@ async function looks(visitor, screen) {
     "Write-ahead log": ".magnified",
     Database: ".page-tree",
     "Key index": ".lifelines",
-    Recovery: ".boot-steps",
   };
   for (const [tab, part] of Object.entries(parts)) {
     await visitor.show(tab);
-    if (tab === "Recovery") {
-      await at(visitor, POWER_CUT, 10);
-      await page.locator("#server-n1").click();
-      // The story shows what it talks about.
-      await visitor.show(tab);
-    }
     await page.locator(part).waitFor();
     await picture(visitor, screen, `pictures-${tab}`);
     await accessible(visitor, `picture of ${tab}`);
@@ -147,9 +135,6 @@ export const pictures = [
         await visitor.call("pause");
         await find(visitor, "restarts");
         await page.locator(".stored-rows", { hasText: "a restart runs the job again" }).waitFor();
-        await visitor.show("Recovery");
-        await page.locator(".step > p", { hasText: "finds scheduledCompactRev 11" }).waitFor();
-        await visitor.show("Key index");
         await find(visitor, "revision 12");
         await page.locator(".jobs", { hasText: "No compaction" }).waitFor();
         check((await page.locator(".lifelines .tombstone").count()) > 0, "the first generation is back");
@@ -211,38 +196,15 @@ export const pictures = [
       }),
   },
   {
-    claim: "pictures: a start is walked step by step: a torn record is cut off, a rotten one ends it",
+    claim: "pictures: a released story's `look recovery` opens Storage",
     test: (place) =>
       visit(place, async (visitor) => {
         const { page } = visitor;
-        await at(visitor, POWER_CUT, 14);
-        await page.locator("#server-n3").click();
-        await visitor.show("Recovery");
-        const says = page.locator(".step > p");
-        await until("the refusal", async () => (await says.innerText()).startsWith("exits: "));
-        await page.locator(".record", { hasText: /at offset 496.*not readable/ }).waitFor();
-        await page.locator(".boot-steps", { hasText: "checksum OK: entry 4 of term 2" }).waitFor();
-
-        await page.locator("#server-n1").click();
-        await until("the torn write, without a click", async () => (await says.innerText()).includes("drop a torn write"));
-        await page.locator(".record .hex").waitFor();
-        const torn = page.locator(".boot-steps [data-kind=gone]", { hasText: "drop a torn write" });
-        await torn.click();
-        await until("that step", async () => (await says.innerText()).includes("drop a torn write"));
-        const step = async () => Number((await page.locator(".picture-acts .quiet").innerText()).match(/step (\d+)/)[1]);
-        const cut = await step();
-        await page.keyboard.press("ArrowUp");
-        await until("the step before", async () => (await step()) === cut - 1);
-        await until("an entry", async () => {
-          const from = await step();
-          await page.getByRole("button", { name: "Back", exact: true }).click();
-          await until("the step before", async () => (await step()) === from - 1);
-          return /^entry/.test(await says.innerText());
-        });
-        await page.locator(".record .crc-ok").waitFor();
-        const last = await page.locator(".recovered .index").last().innerText();
-        const read = await says.innerText();
-        check(read.startsWith(`entry ${last} `), `the newest entry is what was read: ${read}`);
+        await visitor.call("load", POWER_CUT);
+        const steps = POWER_CUT.split("\n").filter((line) => /^[^#]* (note|ask) '/.test(line));
+        await page.locator(".way button").nth(steps.findIndex((line) => line.includes("look recovery"))).click();
+        await page.locator(".say h2", { hasText: "cuts off the torn record" }).waitFor();
+        await page.locator("[data-arrived=true] .inside .logfile").waitFor();
       }),
   },
   {

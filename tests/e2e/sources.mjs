@@ -135,10 +135,6 @@ async function samples(visitor, screen) {
   same(await visitor.output("get -w /greeting").then((said) => said.trim()), "hello", "the repaired node");
   await visitor.unfold();
   await reads(page, ".stage .guest", "watches /greeting");
-  await visitor.show("Recovery");
-  await button(page, "First step").click();
-  await reads(page, ".step", "the newest readable snapshot");
-  await looked(visitor, screen, "zookeeper-recovery");
   await visitor.show("Transaction log");
   await reads(page, ".log-files", "log.1f");
   await visitor.pickRecord("header");

@@ -26,7 +26,6 @@ mod outcome;
 mod over_time;
 mod pages;
 mod raft_log;
-mod recovery;
 mod response;
 mod server;
 mod side;
@@ -81,7 +80,6 @@ pub use raft_log::{
     DroppedBy, DroppedView, Ents, Lookup, LookupError, RaftView, Slot, SnapshotMetadata,
     StorageMethod, Unstable,
 };
-pub use recovery::{Rebuilt, RebuiltLog, RebuiltTree, Recovered, RecoveryView, StepKind, StepView};
 pub use response::{Items, List, Response};
 pub use server::{
     EntryState, EntryView, EtcdView, Inside, KeyRevision, KeyView, ServerView, StoreView,
@@ -168,10 +166,6 @@ pub struct Query {
     pub record: Option<(u64, u64)>,
     /// The window of keys, in key order.
     pub keys: Window,
-    /// The window of steps in the server's last startup.
-    pub steps: Window,
-    /// The selected startup step. The default is the last step.
-    pub step: Option<u64>,
     /// The revision at which to preview a compaction. The default is the last compact revision.
     pub cut: Option<i64>,
     /// The last revision shown in the key history. The default is the newest revision.
@@ -191,16 +185,6 @@ pub struct Window {
 const LINE: u64 = 8;
 
 impl Window {
-    /// Creates a window that follows the end of the list.
-    pub const fn newest(rows: u32) -> Window {
-        Window { first: u32::MAX, rows }
-    }
-
-    /// Whether the window follows the end of the list.
-    pub const fn is_newest(self) -> bool {
-        self.first == u32::MAX
-    }
-
     /// Resolves the window against a list of `total` rows. A window past the end gives the last rows.
     pub fn of(self, total: u64) -> Range<u64> {
         let last = total.saturating_sub(self.rows.into());

@@ -5,7 +5,6 @@ use serde::{Deserialize, Serialize};
 
 use super::cluster::NodeView;
 use super::history::KeyIndexView;
-use super::recovery::RecoveryView;
 use super::turns::LoopView;
 use super::znodes::ZookeeperView;
 use crate::base::Node;
@@ -56,8 +55,6 @@ pub struct EtcdView {
     pub turns: LoopView,
     /// The key-value store.
     pub store: StoreView,
-    /// The last startup, if it was recorded.
-    pub recovery: Option<RecoveryView>,
 }
 
 /// The progress of an entry on this server.

@@ -4,7 +4,6 @@ use phrase::Phrase;
 use serde::{Deserialize, Serialize};
 
 use super::ensemble::Sheet;
-use super::recovery::RecoveryView;
 use crate::base::Node;
 
 /// The state of a ZooKeeper server.
@@ -16,8 +15,6 @@ pub struct ZookeeperView {
     pub sessions: SessionsView,
     /// The snapshots on its disk.
     pub snapshots: SnapshotsView,
-    /// The last startup, if it was recorded.
-    pub recovery: Option<RecoveryView>,
     /// The ensemble's tables, if the query asked for them.
     pub ensemble: Vec<Sheet>,
 }

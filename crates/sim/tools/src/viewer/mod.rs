@@ -14,7 +14,6 @@ pub(crate) mod flips;
 mod log_files;
 mod messages;
 pub(crate) mod readers;
-mod recovery;
 mod server;
 mod snapshot_file;
 mod storage;

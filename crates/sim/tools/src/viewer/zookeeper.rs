@@ -4,7 +4,6 @@
 mod ensemble;
 mod extents;
 mod records;
-mod recovery;
 mod sessions;
 mod snapshots;
 mod state;
@@ -50,7 +49,6 @@ const ROW_BYTES_MAX: u64 = 4_096;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Cache {
     logs: Map<Node, Log>,
-    recovery: recovery::Cache,
     snapshots: Map<Node, snapshots::Cache>,
 }
 
@@ -113,7 +111,6 @@ pub(super) fn inside(
     let server = machine.server().map(engine::Server::zookeeper);
     let view = server.map(|server| server.server().view());
     let inside = ZookeeperView {
-        recovery: recovery::view(&mut caches.zookeeper.recovery, machine, query),
         tree: view.map(|view| state::tree(view, query)).unwrap_or_default(),
         sessions: sessions::view(cluster),
         snapshots: view.map(|view| state::snapshots(&machine.disk, view, log)).unwrap_or_default(),

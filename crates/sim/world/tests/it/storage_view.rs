@@ -20,7 +20,7 @@ pub(crate) fn view(
     stage: Option<Stage>,
 ) -> (StorageView, Vec<WriteView>) {
     let hidden = Window { first: 0, rows: 0 };
-    let lists = Query { keys: hidden, steps: hidden, ..Query::default() };
+    let lists = Query { keys: hidden, ..Query::default() };
     let query = Query { node: Some(node), has_storage: true, stage, ..lists };
     let View { storage, writes, .. } = viewer.view(world, &query);
     (storage.unwrap(), writes)

@@ -229,7 +229,7 @@ fn a_window_is_a_part_of_a_list_and_begins_with_a_line() {
     let query = Query { keys: Window { first: 1, rows: 1 }, ..query(1) };
     let early = Viewer::new().view(&world, &query).server.expect("it was asked for");
     assert_eq!(Window { first: 17, rows: 10 }.of(100), 16..34);
-    assert_eq!(Window::newest(10).of(100), 88..100);
+    assert_eq!(Window { first: u32::MAX, rows: 10 }.of(100), 88..100);
     let [all, early] = [all, early].map(etcd);
     assert_eq!((early.store.first, &early.store.keys[..]), (1, &all.store.keys[1..2]));
 }

@@ -4,9 +4,8 @@
 use std::path::Path;
 
 use crate::support::{disk_log, records};
-use sim::view::{
-    DiskFile, Inside, Query, Remark, SessionClient, SheetKind, StepKind, WalRow, ZookeeperView,
-};
+use ::zookeeper::server::BootStep;
+use sim::view::{DiskFile, Inside, Query, Remark, SessionClient, SheetKind, WalRow, ZookeeperView};
 use sim::{Node, World};
 use sim_tools::timeline::Timeline;
 use sim_tools::viewer::{Viewer, cluster_view};
@@ -69,20 +68,26 @@ impl Story {
         cluster_view(self.world()).clients.watchers.iter().map(|watcher| watcher.events).sum()
     }
 
-    fn boot_steps(&mut self, words: &str) -> Vec<(StepKind, String)> {
-        let steps = self.at(words).1.recovery.unwrap().steps;
-        steps.iter().map(|step| (step.kind, step.says.to_string())).collect()
+    /// Returns the zxids of the snapshot that n1's last startup loaded, and of the transactions that it replayed.
+    fn startup(&mut self, words: &str) -> (i64, Vec<i64>) {
+        self.at(words);
+        let started = self.world().machine(Node(1)).started().unwrap();
+        let mut loaded = None;
+        let mut replayed = Vec::new();
+        for step in started.server.zookeeper().server().recovery(&started.disk) {
+            match step {
+                BootStep::Loaded(progress) => loaded = Some(progress.zxid.0),
+                BootStep::Replayed(progress) => replayed.push(progress.zxid.0),
+                BootStep::Event(_) | BootStep::Saved | BootStep::Refused(_) => {}
+            }
+        }
+        (loaded.unwrap(), replayed)
     }
 
     fn remarks(&mut self, words: &str, kind: SheetKind) -> Vec<Remark> {
         let sheet = self.at(words).1.ensemble.into_iter().find(|sheet| sheet.kind == kind).unwrap();
         sheet.remarks.into_iter().map(|(remark, _)| remark).collect()
     }
-}
-
-fn replayed(steps: &[(StepKind, String)]) -> Vec<&str> {
-    let records = steps.iter().filter(|(kind, _)| *kind == StepKind::Record);
-    records.filter_map(|(_, says)| says.split(':').next()).collect()
 }
 
 #[test]
@@ -118,15 +123,9 @@ fn a_restart_reads_the_files_that_the_sentence_names() {
     let mut story = Story::new("zookeeper-files");
     story.at("five transactions: one");
     assert_eq!((logged(&story).len(), story.snapshots()), (5, (vec![0], None)));
-    let first = story.boot_steps("loads snapshot.0");
-    assert!(
-        first[0].1.starts_with("loads snapshot.0,") && replayed(&first).len() == 5,
-        "{first:?}"
-    );
-    assert!(first.last().unwrap().1.starts_with("writes snapshot.5"), "{first:?}");
-    let second = story.boot_steps("loads snapshot.5");
-    assert!(second[0].1.starts_with("loads snapshot.5,"), "{second:?}");
-    assert_eq!(replayed(&second), ["0x6", "0x7"]);
+    assert_eq!(story.startup("loads snapshot.0"), (0, vec![1, 2, 3, 4, 5]));
+    assert!(story.snapshots().0.contains(&5), "the startup writes a snapshot");
+    assert_eq!(story.startup("loads snapshot.5"), (5, vec![6, 7]));
 }
 
 #[test]
@@ -145,8 +144,8 @@ fn the_fuzzy_snapshot_is_being_written_when_the_node_is_created() {
     // An ACL entry begins with its permissions; 3 is read and write, and 31 is all of them.
     let acl = |permissions: u8| [&[0, 0, 0, permissions, 0, 0, 0, 5][..], b"world"].concat();
     assert_eq!([has(b"/plans"), has(&acl(31)), has(&acl(3))], [true, true, false]);
-    let steps = story.boot_steps("including 0x11c");
-    assert!(steps[0].1.starts_with("loads snapshot.11a") && replayed(&steps).contains(&"0x11c"));
+    let (loaded, replayed) = story.startup("including 0x11c");
+    assert!(loaded == 0x11a && replayed.contains(&0x11c), "{loaded:x}, {replayed:x?}");
 }
 
 #[test]
@@ -169,12 +168,8 @@ fn a_torn_log_shows_where_it_ends_for_the_server_and_what_follows() {
     assert_eq!(after.iter().filter(|row| row.piece.kind == "torn").count(), 4);
     assert_eq!(logged(&story).last(), Some(&0x32c));
 
-    let steps = story.boot_steps("replays the log up to 0x32c");
-    let stop = steps.iter().position(|(kind, _)| *kind == StepKind::Gone).unwrap();
-    let shown = story.at("replays the log up to 0x32c").1.recovery.unwrap().shown.unwrap();
-    assert_eq!(shown.0, stop as u64, "the story points at that step");
-    assert!(steps[stop - 1].1.starts_with("0x32c:"), "{steps:?}");
-    assert!(steps[stop].1.starts_with("stops reading log.323 at offset 6781"), "{steps:?}");
+    assert_eq!(story.startup("replays the log up to 0x32c").1.last(), Some(&0x32c));
+    assert_eq!((gap.segment, gap.piece.offset), (0x323, 6781));
 
     assert_eq!(story.at("after the gap").0.unwrap().piece, gap.piece);
 

@@ -9,6 +9,7 @@ use super::view_model::Depth;
 
 /// Rows to request before the UI has measured how many fit on the screen.
 pub(crate) const ROWS: u32 = 64;
+const FIRST_KEYS: Window = Window { first: 0, rows: ROWS / 4 };
 
 /// What the server panel shows: the picture of its storage, one opened box of that picture, or one of the internals.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -37,8 +38,6 @@ pub(crate) enum Panel {
     Snapshots,
     /// The client sessions, if the engine has sessions.
     Sessions,
-    /// The steps of the last startup.
-    Recovery,
 }
 
 impl Panel {
@@ -68,7 +67,6 @@ impl Panel {
             Panel::Wal | Panel::Database | Panel::Snapshots => "@tab-files",
             Panel::Keys => "@tab-keys",
             Panel::Sessions => "@tab-sessions",
-            Panel::Recovery => "@tab-recovery",
         }
     }
 
@@ -87,7 +85,6 @@ impl Panel {
             Panel::Database => "database",
             Panel::Snapshots => "snapshots",
             Panel::Sessions => "sessions",
-            Panel::Recovery => "recovery",
         }
     }
 }
@@ -151,7 +148,7 @@ impl Form {
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Inspected {
     pub(crate) tab: Panel,
-    /// The loaded part of the tab's list.
+    /// The loaded part of the list of keys.
     pub(crate) window: Window,
     /// The record whose bytes are shown. `None` selects the newest.
     pub(crate) record: Option<RecordPick>,
@@ -170,8 +167,6 @@ pub(crate) struct Inspected {
     pub(crate) key_row: Option<u64>,
     /// The stage of the last startup at which the storage is shown. `None` selects the current state.
     pub(crate) stage: Option<Stage>,
-    /// The selected startup step. `None` selects the last.
-    pub(crate) step: Option<u64>,
     /// Keys whose history is open.
     pub(crate) open_keys: Set<String>,
     /// The revision of the compaction being previewed.
@@ -183,11 +178,11 @@ pub(crate) struct Inspected {
 }
 
 impl Inspected {
-    /// Opens a tab at its newest rows.
+    /// Opens a tab with nothing selected.
     pub(crate) fn new(tab: Panel) -> Inspected {
         Inspected {
             tab,
-            window: first_window(tab),
+            window: FIRST_KEYS,
             record: None,
             entry: None,
             page: None,
@@ -197,7 +192,6 @@ impl Inspected {
             key: None,
             key_row: None,
             stage: None,
-            step: None,
             open_keys: Set::new(),
             cut: None,
             frozen: None,
@@ -208,7 +202,7 @@ impl Inspected {
     /// Shows another tab.
     pub(crate) fn show(&mut self, tab: Panel) {
         if self.tab != tab {
-            (self.tab, self.window, self.stage) = (tab, first_window(tab), None);
+            (self.tab, self.window, self.stage) = (tab, FIRST_KEYS, None);
         }
     }
 
@@ -280,19 +274,9 @@ impl Inspected {
 
     /// Clears the selection, after the server or the point in time has changed.
     pub(crate) fn release(&mut self) {
-        (self.record, self.entry, self.step, self.page) = (None, None, None, None);
+        (self.record, self.entry, self.page) = (None, None, None);
         (self.key, self.key_row, self.stage, self.byte) = (None, None, None, None);
-        (self.snapshot, self.window) = (None, first_window(self.tab));
-    }
-
-    /// Stops following new rows, so that the selected row stays visible.
-    pub(crate) fn hold(&mut self, depth: Option<&Depth>) {
-        let listed = depth.and_then(|depth| depth.inside.recovery());
-        if let Some(steps) =
-            listed.filter(|_| self.tab == Panel::Recovery && self.window.is_newest())
-        {
-            self.window.first = u32::try_from(steps.first).unwrap_or(0);
-        }
+        (self.snapshot, self.window) = (None, FIRST_KEYS);
     }
 
     /// Previews a compaction, and freezes the visible revisions meanwhile.
@@ -317,7 +301,6 @@ impl Inspected {
     /// Returns the data to request from the worker, which is only the visible list.
     pub(crate) fn query(&self, node: Option<sim_view::Node>, engine: &Engine) -> Query {
         let hidden = Window { first: 0, rows: 0 };
-        let window = |panel| if self.tab == panel { self.window } else { hidden };
         let opened = [
             (Panel::Raft, Opened::MemoryLog),
             (Panel::Keys, Opened::KeyIndex(self.key_row)),
@@ -340,16 +323,9 @@ impl Inspected {
             stage: self.stage,
             record: self.record.map(|record| (record.segment, record.offset)),
             entry: self.entry,
-            keys: window(Panel::Keys),
-            steps: window(Panel::Recovery),
-            step: self.step,
+            keys: if self.tab == Panel::Keys { self.window } else { hidden },
             cut: self.cut,
             until: self.until.or(self.cut.and(self.frozen)),
         }
     }
-}
-
-/// Opens logs at the end and keys at the start.
-fn first_window(panel: Panel) -> Window {
-    if panel == Panel::Keys { Window { first: 0, rows: ROWS / 4 } } else { Window::newest(ROWS) }
 }

@@ -247,8 +247,7 @@ impl Page {
             PageEvent::OpenDetail(detail) => self.inspected.open(detail),
             PageEvent::ShowAs(form) => self.inspected.form = form,
             PageEvent::PickByte(offset) => self.inspected.byte = Some(offset),
-            PageEvent::PickEntry(index) => self.pick(|it| it.entry = Some(index)),
-            PageEvent::PickStep(step) => self.pick(|it| it.step = step),
+            PageEvent::PickEntry(index) => self.inspected.entry = Some(index),
             PageEvent::Acted => {
                 // An opened log follows the task's records.
                 (self.inspected.record, self.inspected.entry) = (None, None);
@@ -362,14 +361,6 @@ impl Page {
         let mut inspected = self.inspected.clone();
         change(&mut inspected, self.depth());
         self.inspected = inspected;
-    }
-
-    /// Selects a row, and stops the list from following new rows.
-    fn pick(&mut self, choose: impl FnOnce(&mut Inspected)) {
-        self.inspect(|inspected, depth| {
-            choose(inspected);
-            inspected.hold(depth);
-        });
     }
 
     /// Finds the last marker before the current event.

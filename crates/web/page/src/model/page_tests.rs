@@ -66,18 +66,14 @@ fn panels_follow_the_first_leader_until_the_visitor_chooses() {
 
 #[test]
 fn pictures_carry_only_the_list_that_is_on_the_screen() {
-    let page = draw(Page::default(), |_| {}).after(PageEvent::Show(Panel::Recovery));
+    let page = draw(Page::default(), |_| {});
     let selection = page.selection().query;
-    assert_eq!(selection.node, Some(Node(2)));
-    assert_eq!((selection.steps.rows, selection.keys.rows), (ROWS, 0));
-    assert!(page.inspected.window.is_newest(), "a log opens at its end");
+    assert_eq!((selection.node, selection.keys.rows), (Some(Node(2)), 0));
+    let page = page.after(PageEvent::Show(Panel::Keys));
+    assert_eq!(page.selection().query.keys, Window { first: 0, rows: ROWS / 4 });
     let part = Window { first: 40, rows: 60 };
     let page = page.after(PageEvent::Scroll(part));
-    assert_eq!((page.selection().query.steps, page.inspected.window.is_newest()), (part, false));
-    assert!(
-        !page.after(PageEvent::Show(Panel::Keys)).inspected.window.is_newest(),
-        "keys open at their beginning"
-    );
+    assert_eq!(page.selection().query.keys, part);
 }
 
 #[test]

@@ -1,10 +1,6 @@
-//! The marks of a log entry's states, for an opened log, a startup and the sandbox.
+//! The marks of a log entry's states, for an opened log and the sandbox.
 
 use sim_view::EntryState;
-use yew::prelude::*;
-
-use crate::panels::glyph::drawn;
-use crate::words;
 
 /// Returns a state's CSS class.
 pub(crate) fn style(state: EntryState) -> &'static str {
@@ -17,15 +13,9 @@ pub(crate) fn style(state: EntryState) -> &'static str {
 }
 
 /// Returns the markup of a tile that has only an index and a term. `at` is its position in the array, or empty.
-pub(crate) fn bare_tile(
-    class: &str,
-    state: Option<EntryState>,
-    at: &str,
-    (index, term): (u64, u64),
-) -> String {
-    let state = state.map_or("", style);
+pub(crate) fn bare_tile(class: &str, at: &str, (index, term): (u64, u64)) -> String {
     format!(
-        "<span class=\"entry tile {class}\" data-state=\"{state}\"><i class=\"index\">{index}</i><small>{at} t{term}</small></span>"
+        "<span class=\"entry tile {class}\"><i class=\"index\">{index}</i><small>{at} t{term}</small></span>"
     )
 }
 
@@ -33,17 +23,4 @@ pub(crate) fn bare_tile(
 pub(crate) fn struck(entries: &[(u64, u64)]) -> String {
     let cell = |(index, term): &(u64, u64)| format!("<s>{index}<small> t{term}</small></s>");
     entries.iter().map(cell).collect()
-}
-
-/// Draws the legend for these states.
-pub(crate) fn legend(states: &[EntryState]) -> Html {
-    let states = states.iter().map(|state| {
-        format!(
-            "<span><i class=\"tile run\" data-state=\"{}\"><i class=\"index\"></i></i>{}</span>",
-            style(*state),
-            words::entry_word(*state)
-        )
-    });
-    let all: String = states.collect();
-    drawn(format!("<div class=\"legend-row\" aria-hidden=\"true\">{all}</div>"))
 }

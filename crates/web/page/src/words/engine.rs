@@ -230,7 +230,6 @@ impl EngineText {
             Panel::Leader => text!("Leader and quorum"),
             Panel::Loop => text!("Ready loop"),
             Panel::Sessions => text!("Sessions"),
-            Panel::Recovery => text!("Recovery"),
             Panel::Raft => in_memory,
             Panel::Wal => on_disk,
             Panel::Keys if self.is_raft() => inside::KEY_INDEX.0,

@@ -27,7 +27,6 @@ pub(crate) const BEFORE: Text = text!("a value" => "before");
 pub(crate) const TERM: Text = text!("term");
 pub(crate) const VOTE: Text = text!("of a server" => "vote");
 pub(crate) const COMMIT: Text = text!("an index" => "commit");
-pub(crate) const APPLIED: Text = text!("an index" => "applied");
 
 /// The columns of a list of nodes, each with its class in the style sheet.
 pub(crate) const NODE_COLUMNS: [(&str, Text); 5] = [

@@ -349,16 +349,6 @@ pub(crate) fn entry_state(state: EntryState) -> Text {
     }
 }
 
-/// Describes an entry's state in one word.
-pub(crate) fn entry_word(state: EntryState) -> Text {
-    match state {
-        EntryState::Unstable => text!("unstable"),
-        EntryState::Appended => text!("appended"),
-        EntryState::Committed => text!("committed"),
-        EntryState::Applied => text!("applied"),
-    }
-}
-
 /// The prompt.
 pub(crate) fn prompt(at: Option<Node>) -> String {
     at.map_or_else(|| said!("any"), |node| node.to_string())

@@ -2,7 +2,7 @@
 //! code.
 
 use phrase::{Text, text};
-use sim_view::{DroppedBy, DroppedView, KeyHistory, Node, RebuiltLog};
+use sim_view::{DroppedBy, DroppedView, KeyHistory, Node};
 
 use super::quantity::{count, size};
 use super::{SLOT, sentences};
@@ -143,94 +143,11 @@ pub(crate) fn filled(file: &str, used: u64, whole: u64) -> String {
     said!("{file} · {used} of {whole}", used = size(used), whole = size(whole))
 }
 
-pub(crate) const START_STEPS: Text = text!("Steps of the last startup");
-pub(crate) const START_NOT_KEPT: Text =
-    text!("The last startup of this server was not recorded. Restart it to see the steps.");
-pub(crate) const RESTORING: Text =
-    text!("The server is starting and has not loaded its data yet. Recovery shows the steps.");
-pub(crate) const STEP_FIRST: Text = text!("First step");
-pub(crate) const STEP_BACK: Text = text!("a step" => "Back");
-pub(crate) const STEP_ON: Text = text!("a step" => "Next");
-pub(crate) const STEP_DECISION: Text = text!("Next decision");
-
-/// The position in the startup steps.
-pub(crate) fn step_of(number: u64, total: u64) -> String {
-    said!("step {} of {}", count(number + 1), count(total))
-}
-
-/// Returns the accessible description of the in-memory log after a step.
-pub(crate) fn memory_after(after: &RebuiltLog) -> String {
-    let (sentinel, term) = after.sentinel;
-    match (after.entries.first(), after.entries.last()) {
-        (Some((first, ..)), Some((last, ..))) => {
-            said!("sentinel {sentinel} of term {term}, entries {first} to {last}")
-        }
-        _ => said!("sentinel {sentinel} of term {term}, no entries yet"),
-    }
-}
-
-/// Explains startup, and the server's state after a step.
-pub(crate) fn explain_recovery(after: &RebuiltLog) -> Vec<String> {
-    let (sentinel, _) = after.sentinel;
-    let begins = if sentinel > 0 {
-        said!(
-            "The newest snapshot is at {sentinel}. It becomes the sentinel, and `ReadAll` returns the entries after it."
-        )
-    } else {
-        said!("No snapshot is loaded, so `ReadAll` returns all entries.")
-    };
-    let again = match after.consistent_index {
-        Some(_) if after.commit == 0 => {
-            said!("No entry is known to be committed, so none is applied again.")
-        }
-        Some(applied) => sentences(&[
-            said!("The entries up to the commit index {} are applied again.", after.commit),
-            if applied < after.commit {
-                said!(
-                    "The database already contains entries up to {applied} (`consistentIndex`), so only later ones change it."
-                )
-            } else {
-                said!(
-                    "The database already contains entries up to {applied} (`consistentIndex`), so none of them changes it."
-                )
-            },
-        ]),
-        None => said!(
-            "Finally, the committed entries are applied again. Entries that the database already contains (`consistentIndex`) do not change it."
-        ),
-    };
-    vec![
-        said!(
-            "`NewServer` opens the database, scans the WAL for snapshot records (`ValidSnapshotEntries`), and loads the newest snapshot that has a file (`LoadNewestAvailable`)."
-        ),
-        begins,
-        said!(
-            "An entry whose index was read before replaces the old entry and all entries after it, which came from an earlier leader. A torn record at the end is cut off once (`wal.Repair`). Any other damage makes startup fail."
-        ),
-        again,
-    ]
-}
+pub(crate) const RESTORING: Text = text!("The server is starting and has not loaded its data yet.");
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_start_is_explained_with_what_it_has_come_to() {
-        let said = |consistent_index| {
-            let sentinel = (120, 2);
-            let after =
-                RebuiltLog { sentinel, commit: 140, consistent_index, ..RebuiltLog::default() };
-            explain_recovery(&after).join(" ")
-        };
-        assert!(said(None).contains("snapshot is at 120. It becomes the sentinel"));
-        assert!(
-            said(Some(130)).contains("entries up to 130 (`consistentIndex`), so only later ones")
-        );
-        assert!(said(Some(140)).contains("so none of them changes it"));
-        let first_start = RebuiltLog { consistent_index: Some(0), ..RebuiltLog::default() };
-        assert!(explain_recovery(&first_start).join(" ").contains("none is applied again"));
-    }
 
     #[test]
     fn a_key_says_what_a_compaction_removes_and_how_it_finds_that() {

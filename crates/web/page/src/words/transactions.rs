@@ -1,9 +1,6 @@
 //! UI text for ZooKeeper's transactions, files, tree and sessions, using upstream identifiers.
 
 use phrase::{Text, text};
-use sim_view::RebuiltTree;
-
-use super::quantity::count;
 
 pub(crate) const FILES_EXPLAINED: [Text; 6] = [
     text!(
@@ -45,17 +42,6 @@ pub(crate) const SESSIONS_EXPLAINED: [Text; 3] = [
     ),
     WATCH_EXPLAINED,
 ];
-pub(crate) const RESTORE_EXPLAINED: [Text; 3] = [
-    text!(
-        "`FileTxnSnapLog.restore` loads the newest snapshot that has a valid checksum. It then replays every logged transaction after the zxid in the snapshot's name (`fastForwardFromEdits`)."
-    ),
-    text!(
-        "An incomplete record or a length of 0 ends its file (`EOFException`), and replay continues with the next file. A checksum mismatch aborts startup."
-    ),
-    text!(
-        "A single server then writes a snapshot (`loadData`) before it serves clients. An ensemble member reads its epochs (`QuorumPeer.loadDataBase`) and votes with the last zxid in its log, committed or not."
-    ),
-];
 
 /// Names the epoch of a transaction; empty for a standalone server, whose epoch is 0.
 pub(crate) fn epoch(epoch: u64) -> String {
@@ -65,15 +51,4 @@ pub(crate) fn epoch(epoch: u64) -> String {
 /// Describes a session whose time no server tracks.
 pub(crate) fn untimed(timeout: &str) -> String {
     said!("timeout {timeout}, no timer running")
-}
-
-/// Returns the numbers of a tree that is being restored.
-pub(crate) fn tree_facts(tree: &RebuiltTree) -> [(Text, String); 4] {
-    let snapshot = tree.snapshot.map_or_else(|| said!("none"), |zxid| format!("{zxid:#x}"));
-    [
-        (text!("snapshot"), snapshot),
-        (super::APPLIED, format!("{:#x}", tree.zxid)),
-        (text!("znodes" => "nodes"), count(tree.nodes)),
-        (text!("sessions"), count(tree.sessions)),
-    ]
 }

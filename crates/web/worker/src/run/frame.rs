@@ -55,10 +55,10 @@ impl Run {
 
     pub(super) fn query(&self) -> Query {
         let query = self.screen.selection.query;
-        let window = |window: Window| Window { rows: window.rows.min(ROWS_MAX), ..window };
+        let keys = Window { rows: query.keys.rows.min(ROWS_MAX), ..query.keys };
         let servers = 1..=self.crashed().unwrap_or(self.world()).spec().nodes;
         let node = query.node.filter(|node| servers.contains(&node.0));
-        Query { node, keys: window(query.keys), steps: window(query.steps), ..query }
+        Query { node, keys, ..query }
     }
 
     /// Shows a story's run without its injected bugs beside it, or hides that run.

@@ -28,7 +28,7 @@ mod rot;
 mod server_log;
 mod settings;
 pub mod sizes;
-pub mod source;
+mod source;
 mod stored;
 mod upstream_names;
 mod watch;

@@ -1,6 +1,6 @@
-//! Maps events, messages and startup steps to their keys in `www/sources.txt`, the table of upstream etcd functions.
+//! Maps events and messages to their keys in `www/sources.txt`, the table of upstream etcd functions.
 
-use ::etcd::server::{BootStep, ServerEvent as Event, Warning};
+use ::etcd::server::{ServerEvent as Event, Warning};
 use raft::Role;
 
 use super::Message;
@@ -48,21 +48,6 @@ pub(super) fn of_event(event: &Event) -> &'static str {
         | Event::Committed { .. }
         | Event::Applied { change: None, .. }
         | Event::Ready => "",
-    }
-}
-
-/// Returns the key of a startup step.
-pub fn of_step(step: &BootStep) -> &'static str {
-    match step {
-        BootStep::Event(event) => of_event(event),
-        BootStep::DatabaseOpened { .. } => "@database-opened",
-        BootStep::MarksRead(_) | BootStep::RecordChecked { .. } => "@marks-read",
-        BootStep::DatabaseReplaced => "@database-replaced",
-        BootStep::RecordRead(_) => "@record-read",
-        BootStep::Unreadable(_) => "@unreadable",
-        BootStep::TornEndCut { .. } => "@torn-end",
-        BootStep::InitialState(_) => "@initial-state",
-        BootStep::Refused(_) => "@refused",
     }
 }
 

@@ -96,7 +96,7 @@ fn torn(node: Node, offset: u64) -> StageView {
 
 impl Found {
     /// Returns `None` if the server exits.
-    #[expect(clippy::wildcard_enum_match_arm, reason = "the Recovery panel lists the other steps")]
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the other steps have no stage")]
     fn of(started: &Started) -> Option<Found> {
         let mut found = Found::default();
         for step in started.server.etcd().server().recovery(&started.disk) {
@@ -111,7 +111,7 @@ impl Found {
         Some(found)
     }
 
-    #[expect(clippy::wildcard_enum_match_arm, reason = "the Recovery panel lists the other events")]
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the other events have no stage")]
     fn note(&mut self, event: ServerEvent) {
         match event {
             ServerEvent::OrphanRemoved { file } => self.orphans.push(file),

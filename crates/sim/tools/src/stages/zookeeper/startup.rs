@@ -14,7 +14,7 @@ use super::zxid;
 use crate::stages::narrator::Startup;
 use crate::viewer::zookeeper::storage::torn_end;
 
-#[expect(clippy::wildcard_enum_match_arm, reason = "the Recovery panel lists the other steps")]
+#[expect(clippy::wildcard_enum_match_arm, reason = "the other steps have no stage")]
 pub(super) fn stages(startup: &Startup<'_>) -> Vec<StageView> {
     let (node, started, written) = (startup.node, startup.started, startup.written.map(zxid));
     // These stages show the disk as the server has found it.

@@ -9,7 +9,6 @@ mod lifelines;
 mod outline;
 pub(crate) mod pages;
 mod raft_log;
-mod recovery;
 pub(crate) mod revisions;
 mod snap_file;
 mod storage;
@@ -42,14 +41,13 @@ pub(super) static VIEWS: Views = Views {
 };
 
 /// Builds a server's current view.
-fn inside(caches: &mut Caches, machine: &Machine, query: &Query) -> Inside {
+fn inside(_: &mut Caches, machine: &Machine, query: &Query) -> Inside {
     let etcd = machine.server().map(|server| server.etcd().server().view());
     let store = etcd.and_then(View::store);
     let looped = machine.server().filter(|_| query.has_loop);
     let inside = EtcdView {
         turns: looped.map(|server| turns::view(server.etcd())).unwrap_or_default(),
         store: store.map_or_else(StoreView::default, |store| store::keys(store, query.keys)),
-        recovery: recovery::view(&mut caches.etcd.recovery, machine, query),
     };
     Inside::Etcd(inside)
 }

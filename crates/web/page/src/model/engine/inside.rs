@@ -4,8 +4,8 @@
 use std::rc::Rc;
 
 use sim_view::{
-    EtcdView, Inside as ViewFrame, LoopView, RecoveryView, SessionView, SessionsView, Sheet,
-    SnapshotsView, StoreView, TreeView, ZookeeperView,
+    EtcdView, Inside as ViewFrame, LoopView, SessionView, SessionsView, Sheet, SnapshotsView,
+    StoreView, TreeView, ZookeeperView,
 };
 
 use crate::model::view_model::keep;
@@ -22,8 +22,6 @@ pub(crate) enum Inside {
 pub(crate) struct Etcd {
     pub(crate) turns: Rc<LoopView>,
     pub(crate) store: Rc<StoreView>,
-    /// The steps of the last startup.
-    pub(crate) recovery: Option<Rc<RecoveryView>>,
 }
 
 /// A ZooKeeper server's details.
@@ -33,7 +31,6 @@ pub(crate) struct Zookeeper {
     pub(crate) sessions: Rc<SessionsView>,
     pub(crate) snapshots: Rc<SnapshotsView>,
     pub(crate) ensemble: Rc<Vec<Sheet>>,
-    pub(crate) recovery: Option<Rc<RecoveryView>>,
 }
 
 /// What the two boxes in memory have.
@@ -54,24 +51,16 @@ impl Inside {
 
     /// Splits a frame's data into parts, reusing the unchanged parts of `before`.
     pub(crate) fn after(before: Option<&Inside>, picture: ViewFrame) -> Inside {
-        let started = before.and_then(Inside::recovery);
         match picture {
-            ViewFrame::Etcd(EtcdView { turns, store, recovery }) => {
+            ViewFrame::Etcd(EtcdView { turns, store }) => {
                 let before = before.and_then(Inside::etcd);
 
                 Inside::Etcd(Etcd {
                     turns: keep(before.map(|etcd| &etcd.turns), turns),
                     store: keep(before.map(|etcd| &etcd.store), store),
-                    recovery: recovery.map(|recovery| keep(started, recovery)),
                 })
             }
-            ViewFrame::Zookeeper(ZookeeperView {
-                tree,
-                sessions,
-                snapshots,
-                recovery,
-                ensemble,
-            }) => {
+            ViewFrame::Zookeeper(ZookeeperView { tree, sessions, snapshots, ensemble }) => {
                 let before = match before {
                     Some(Inside::Zookeeper(before)) => Some(before),
                     Some(Inside::Etcd(_)) | None => None,
@@ -81,7 +70,6 @@ impl Inside {
                     sessions: keep(before.map(|one| &one.sessions), sessions),
                     snapshots: keep(before.map(|one| &one.snapshots), snapshots),
                     ensemble: keep(before.map(|one| &one.ensemble), ensemble),
-                    recovery: recovery.map(|recovery| keep(started, recovery)),
                 })
             }
         }
@@ -92,13 +80,6 @@ impl Inside {
             Inside::Etcd(etcd) => Some(etcd),
             Inside::Zookeeper(_) => None,
         }
-    }
-
-    /// Returns the server's last startup, if known.
-    pub(crate) fn recovery(&self) -> Option<&Rc<RecoveryView>> {
-        let (Inside::Etcd(Etcd { recovery, .. }) | Inside::Zookeeper(Zookeeper { recovery, .. })) =
-            self;
-        recovery.as_ref()
     }
 
     /// Returns the client sessions, if the engine has sessions.

@@ -51,7 +51,6 @@ pub(crate) static ENGINES: [Engine; 3] = [
             Panel::Messages,
             Panel::Raft,
             Panel::Loop,
-            Panel::Recovery,
         ],
         log_folder: "member/wal",
         new_cluster: " throughput=100MB/s",
@@ -68,7 +67,6 @@ pub(crate) static ENGINES: [Engine; 3] = [
             Panel::Database,
             Panel::Sessions,
             Panel::Messages,
-            Panel::Recovery,
         ],
         log_folder: "version-2",
         new_cluster: " throughput=100MB/s",
@@ -86,7 +84,6 @@ pub(crate) static ENGINES: [Engine; 3] = [
             Panel::Database,
             Panel::Sessions,
             Panel::Messages,
-            Panel::Recovery,
             Panel::Leader,
         ],
         log_folder: "version-2",
@@ -126,10 +123,16 @@ impl Engine {
         ENGINES.iter().find(is_it).unwrap_or(&ENGINES[0])
     }
 
-    /// Finds a panel by its name in a link or a story. Without a Raft log, the log files have the entries.
+    /// Finds a panel by its name in a link or a story.
     pub(crate) fn panel_named(&self, id: &str) -> Option<Panel> {
         let found = self.inside.iter().copied().find(|panel| panel.id() == id);
-        found.or((id == Panel::Raft.id()).then_some(Panel::Wal))
+        found.or(match id {
+            // Without a Raft log, the log files have the entries.
+            "raft" => Some(Panel::Wal),
+            // Earlier releases had a list of a startup's steps, which Storage now shows as stages.
+            "recovery" => Some(Panel::Storage),
+            _ => None,
+        })
     }
 
     /// Returns the box of the snapshot files. They take the place of a database that the engine does not have.

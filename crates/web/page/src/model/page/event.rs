@@ -61,8 +61,6 @@ pub(crate) enum PageEvent {
     Acted,
     /// Source links were enabled or disabled.
     Sources(Option<Vec<Source>>),
-    /// A startup step was selected. `None` selects the last.
-    PickStep(Option<u64>),
     /// The history of a key was opened or closed.
     ToggleKey(String),
     /// A compaction preview started or ended.

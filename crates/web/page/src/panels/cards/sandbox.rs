@@ -53,7 +53,7 @@ fn array(ents: &[(u64, u64)], added: usize) -> Html {
             _ if at + added >= ents.len() => ("added", "+ "),
             _ => ("run", ""),
         };
-        format!("<li>{}</li>", bare_tile(class, None, &format!("{sign}[{at}]"), *entry))
+        format!("<li>{}</li>", bare_tile(class, &format!("{sign}[{at}]"), *entry))
     };
     drawn(format!(
         "<ol class=\"array\">{}</ol>",

@@ -3,7 +3,6 @@
 pub(crate) mod acts;
 pub(crate) mod hex;
 mod path;
-mod recovery;
 mod turns;
 mod zookeeper;
 
@@ -39,7 +38,6 @@ use super::storage::{self, Storage};
 use super::text::{around, within};
 
 pub(crate) use acts::explained;
-use recovery::Recovery;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -260,10 +258,6 @@ fn inside(
             }
         },
         _ if Part::of(node) == Part::New && tab != Panel::Ensemble => empty(&[words::NOT_STARTED]),
-        inside if tab == Panel::Recovery => match inside.recovery() {
-            Some(recovery) => html! { <Recovery recovery={recovery.clone()} /> },
-            None => empty(&[words::START_NOT_KEPT]),
-        },
         Inside::Etcd(inside) => without_memory(engine, node)
             .unwrap_or_else(|| turns::draw(actions, node, &inside.turns)),
         Inside::Zookeeper(inside) => zookeeper::draw(engine, props, node, inside),

@@ -24,14 +24,12 @@ use sim::engine::etcd::{LOG_DIR, SNAP_DIR, logged};
 use sim::view::{Chain, Content, FileRun, LogView, TickKind, WalRow};
 
 pub(super) use self::tiles::fates;
-use super::{flipped_rows, pages, recovery, revisions};
+use super::{flipped_rows, pages, revisions};
 use crate::viewer::extents::in_file;
 use crate::viewer::log_files::Records as _;
 
 /// Longest part of a frame that a row shows.
 const ROW_BYTES_MAX: u64 = 4_096;
-/// Bytes that are shown of a frame whose length is unknown.
-const BROKEN_FRAME_BYTES: u64 = 64;
 
 /// The record positions of each server.
 #[derive(Clone, Debug, Default)]
@@ -39,7 +37,6 @@ pub(crate) struct Cache {
     logs: Map<Node, Log>,
     pub(super) flipped_rows: flipped_rows::Cache,
     pub(super) pages: pages::Cache,
-    pub(super) recovery: recovery::Cache,
     pub(super) rows: revisions::Cache,
 }
 
@@ -72,7 +69,6 @@ pub(super) struct Log {
 struct Damage {
     file: String,
     offset: u64,
-    why: Phrase,
 }
 
 #[derive(Clone, Debug)]
@@ -171,31 +167,6 @@ impl KnownSegment {
 }
 
 impl Log {
-    /// The record that starts at this segment and offset.
-    pub(super) fn record_at(&self, disk: &Disk, (segment, offset): (u64, u64)) -> Option<WalRow> {
-        let place = &self.places[self.number(Some((segment, offset)))?];
-        let is_there =
-            self.segments[place.segment].name.sequence == segment && place.offset == offset;
-        self.row(disk, place, wal_row).filter(|_| is_there)
-    }
-
-    /// Returns the first bytes of a frame at this place whose length field is unusable.
-    pub(super) fn broken_frame(
-        &self,
-        disk: &Disk,
-        name: SegmentName,
-        offset: u64,
-    ) -> Option<WalRow> {
-        let damage = self.damage.as_ref().filter(|damage| damage.offset == offset)?;
-        let file = self.segments.last().filter(|last| last.name == name)?.file;
-        let end = disk.len(file).min(offset + BROKEN_FRAME_BYTES);
-        let mut row = wal_row_without_fields(name.sequence, offset, &Bytes::new(), 0);
-        row.piece.bytes = disk.read_range(file, offset..end).ok()?;
-        (row.piece.length, row.piece.damage) = (end - offset, Some(damage.why.clone()));
-        (row.crc_ok, row.piece.kind) = (false, "damaged".into());
-        Some(row)
-    }
-
     /// Continues scanning where it stopped, or starts over if the scanned data has changed.
     pub(super) fn follow(&mut self, disk: &Disk) {
         let found = segments(disk);
@@ -241,7 +212,7 @@ impl Log {
                 Err(error) => {
                     self.is_cut_short =
                         error == FrameError::UnexpectedEof && index + 1 == self.files;
-                    self.damage = Some(damage(&tail, start + at, error));
+                    self.damage = Some(Damage { file: tail.name.to_string(), offset: start + at });
                     break;
                 }
             };
@@ -475,14 +446,6 @@ fn continued(record: &walpb::Record, chain: u32) -> u32 {
         return if chain == 0 { record.crc } else { chain };
     }
     crc32c_append(chain, record.data.as_deref().unwrap_or_default())
-}
-
-fn damage(segment: &Segment, offset: u64, error: FrameError) -> Damage {
-    let why = match error {
-        FrameError::UnexpectedEof => say!("the WAL ends inside this record"),
-        FrameError::TooLarge { length } => say!("the record claims {length} bytes"),
-    };
-    Damage { file: segment.name.to_string(), offset, why }
 }
 
 /// The description of a record.
