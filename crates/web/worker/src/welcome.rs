@@ -1,10 +1,13 @@
 //! The preset scenarios for new sessions, by name.
 //!
 //! They take snapshots far more often than real servers, so all purge their old files. A load would otherwise fill the
-//! browser's storage within minutes.
+//! browser's storage within minutes. A preset has no comments, because every link would carry them.
 
-/// The cluster of Welcome, and the default for a new cluster.
-pub const FIRST_VISIT: &str = include_str!("../../../../www/scenarios/first-visit.scn");
+/// The cluster of Welcome, and the default for a new cluster. Its servers are slow enough at ×1/10 to see every message
+/// travel, and a load brings the first snapshot within half a minute.
+pub const FIRST_VISIT: &str = "cluster etcd nodes=3 seed=42 tick=50ms latency=6ms..18ms sync=2ms..8ms \
+    throughput=100MB/s segment=32KiB max-wals=2 max-snapshots=2 \
+    version=3.6.14 snapshot-count=250 catch-up=50 auto-compaction=10000\n";
 
 /// Defines an ensemble that is slow enough to see every packet at ×1/10, with the tick of the recorded real ensembles.
 /// `commitLogCount` is scaled down, so that a follower that misses 100 writes needs a snapshot. The superuser, whose
@@ -54,6 +57,20 @@ mod tests {
             let cluster = sim::scenario::Scenario::parse(welcome(name).unwrap()).unwrap().cluster;
             assert!(cluster.to_string().contains(" throughput=100MB/s"), "{cluster}");
         }
+    }
+
+    #[test]
+    fn presets_have_no_comments() {
+        for name in ["etcd", "etcd-5", "small-quota", "zookeeper", "ensemble-3", "ensemble-5"] {
+            assert!(!welcome(name).unwrap().contains('#'), "{name}");
+        }
+    }
+
+    /// The simulator's tests play that file.
+    #[test]
+    fn the_first_visit_has_the_cluster_of_its_scenario_file() {
+        let file = include_str!("../../../../www/scenarios/first-visit.scn");
+        assert_eq!(file.lines().last(), FIRST_VISIT.lines().next());
     }
 
     #[test]
