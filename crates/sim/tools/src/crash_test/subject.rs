@@ -3,6 +3,7 @@
 use std::borrow::Borrow;
 
 use phrase::{Phrase, say};
+use sim::base::RequestKind;
 use sim::fault::{Fault, SkipSync};
 use sim::scenario::{Action, Line, LoadCommand, Scenario, Statement, read_command};
 use sim::world::World;
@@ -186,7 +187,7 @@ pub fn purpose_of(steps: &[Step]) -> Option<usize> {
 pub fn is_offered(line: &str, world: &World) -> bool {
     match read_command(line, world.spec().context()) {
         Ok(Action::Client(request)) => {
-            !(request.command.is_read() && request.command.key().is_some())
+            request.command.kind() != RequestKind::Read && !request.command.is_query()
         }
         Ok(Action::Fault(fault)) => !fault.breaks() && is_testable(&Action::Fault(fault)),
         Ok(Action::Load(load)) => load != LoadCommand::Stop,

@@ -77,6 +77,8 @@ pub struct Preview {
     pub end: (u64, u64),
     /// The leader after the action.
     pub leader: Option<Node>,
+    /// Whether a server changes its disk during the action, or the action was cut short before it could.
+    pub may_write: bool,
 }
 
 impl Preview {
@@ -97,7 +99,9 @@ impl Preview {
         plain: Option<StageView>,
     ) -> Preview {
         let selected = selected.filter(|node| node.index() < start.machines().len());
-        let mut observer = Observer::new(start.clone(), selected);
+        let mut world = start.clone();
+        world.record_disk_operations(true);
+        let mut observer = Observer::new(world, selected);
         let bytes_max = start.file_bytes() + COPY_GROWTH_BYTES_MAX;
         enter_all(&mut observer, &mut steps, bytes_max);
         observer.run_action();
@@ -111,6 +115,7 @@ impl Preview {
         };
         while observer.is_busy() && is_near(observer.world()) && observer.step() {}
         let leader = observer.world().leader();
+        let may_write = observer.is_busy() || observer.world().has_disk_operations();
         let (mut all, end) = observer.finish();
         let has_own = |scope| all.iter().any(|stage| stage.is_in(scope));
         let plain = plain.filter(|_| !has_own(Scope::Overview) || !has_own(Scope::Database));
@@ -120,7 +125,7 @@ impl Preview {
         }
         (0..).zip(&mut all).for_each(|(place, stage)| stage.place = place);
         let (start, end) = (start.clone(), end.max(acted));
-        let mut preview = Preview { start, steps, all, stages: Vec::new(), end, leader };
+        let mut preview = Preview { start, steps, all, stages: Vec::new(), end, leader, may_write };
         preview.set_scope(Scope::Overview);
         preview
     }

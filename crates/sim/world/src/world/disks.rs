@@ -92,6 +92,12 @@ impl World {
         }
     }
 
+    /// Whether a disk operation has been recorded, and not collected yet.
+    pub fn has_disk_operations(&self) -> bool {
+        let mut recordings = self.machines.iter().filter_map(|machine| machine.operations.as_ref());
+        recordings.any(|operations| !operations.is_empty())
+    }
+
     /// Collects the recorded disk operations of each server.
     pub fn take_disk_operations(&mut self) -> Vec<(Node, Vec<Recorded>)> {
         let take = |machine: &mut Machine| {

@@ -308,7 +308,7 @@ impl StepList {
             names: preview.stages.iter().map(|stage| stage.view.name.words().into()).collect(),
             stage: self.shown_stage(player).map(|(at, stage)| (at, stage.view.clone())),
             is_over,
-            can_test: is_local && is_offered(&purpose.line, world),
+            can_test: is_local && preview.may_write && is_offered(&purpose.line, world),
             remedies: remedies.filter(|(node, _)| !will_restart(preview, world, *node)).collect(),
             ..idle
         }

@@ -131,3 +131,22 @@ fn crash_test_works_after_every_button_that_writes() {
         }
     }
 }
+
+#[test]
+fn a_step_that_writes_nothing_offers_no_crash_test() {
+    let cases = [
+        ("etcd", &["member list", "endpoint status", "watch pet", "lease list", "heal"][..]),
+        ("ensemble-3", &["ls /", "config", "sync /", "heal"]),
+    ];
+    for (preset, lines) in cases {
+        let mut tab = Tab::by_hand(preset);
+        tab.write("cat");
+        assert!(tab.frame().action.can_test, "{preset}: a write");
+        for line in lines {
+            tab.frames();
+            tab.type_in(line);
+            let action = tab.frame().action;
+            assert!(action.line.contains(line) && !action.can_test, "{preset}: {action:#?}");
+        }
+    }
+}
