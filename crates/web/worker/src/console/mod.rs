@@ -21,7 +21,7 @@ use sim_tools::timeline::{BranchId, Timeline};
 use terminal::{Output, Stream, Terminal};
 use web_protocol::{ConsoleAnswer, ConsoleLine, RequestId};
 
-pub(crate) use self::prompt::{Line, is_for_shell, pasted_lines};
+pub(crate) use self::prompt::{Line, command_in, is_for_shell, pasted_lines};
 pub use self::prompt::{programs, usages};
 pub(crate) use self::script::Script;
 use crate::journal::{Journal, OWN_LINES};

@@ -58,7 +58,7 @@ fn program(word: &str) -> &str {
 }
 
 /// Extracts the command from a client's command line: `$ bin/zkCli.sh -server host:2181 ls /` yields `ls /`.
-fn command_in(line: &str) -> &str {
+pub(crate) fn command_in(line: &str) -> &str {
     let line = line.trim_start().strip_prefix("$ ").unwrap_or(line);
     let (name, rest) =
         first_word(line.trim_start().trim_start_matches("ETCDCTL_API=3").trim_start());

@@ -13,6 +13,7 @@ use sim_tools::timeline::BranchId;
 use web_protocol::{Answer, RequestId, StepsAct};
 
 use super::Run;
+use crate::console::command_in;
 use crate::playback::{Goal, Rerun};
 use crate::reply::{Reply, refusal};
 
@@ -50,7 +51,7 @@ impl Run {
             StepsAct::Change(change) => {
                 let keeps_form = self.list.has_form()
                     && matches!(change, StepChange::Commands(..) | StepChange::Stage(..));
-                let edit = Edit::new(self.list.steps(), change);
+                let edit = Edit::new(self.list.steps(), without_programs(change));
                 let started = edit.and_then(|edit| self.start_rerun(id, edit, keeps_form));
                 return started.err().map(|why| refusal(id, why));
             }
@@ -166,4 +167,20 @@ impl Run {
             self.open_step_form(step);
         }
     }
+}
+
+/// A form takes a client's command line, such as `etcdctl put a 1`, as the command in it.
+fn without_programs(mut change: StepChange) -> StepChange {
+    let texts = match &mut change {
+        StepChange::Insert(_, text) => std::slice::from_mut(text),
+        StepChange::Commands(_, texts) => texts,
+        StepChange::Stage(..)
+        | StepChange::LeaveOut(_)
+        | StepChange::PutBack(_)
+        | StepChange::Setting(_) => &mut [],
+    };
+    for text in texts {
+        *text = command_in(text).to_owned();
+    }
+    change
 }

@@ -23,6 +23,8 @@ pub(crate) struct Engine {
     pub(crate) small_files: &'static str,
     /// The settings that give it the files of a real server instead.
     pub(crate) real_files: &'static str,
+    /// The settings that *Change a setting* offers first.
+    pub(crate) main_settings: [&'static str; 6],
     pub(crate) consensus: Consensus,
 }
 
@@ -56,6 +58,7 @@ pub(crate) static ENGINES: [Engine; 3] = [
         new_cluster: " throughput=100MB/s",
         small_files: " segment=32KiB max-wals=2 max-snapshots=2",
         real_files: "",
+        main_settings: ["nodes", "latency", "sync", "snapshot-count", "auto-compaction", "quota"],
         consensus: Consensus::Raft,
     },
     Engine {
@@ -72,6 +75,14 @@ pub(crate) static ENGINES: [Engine; 3] = [
         new_cluster: " throughput=100MB/s",
         small_files: "",
         real_files: " preAllocSize=64MiB",
+        main_settings: [
+            "latency",
+            "sync",
+            "snapCount",
+            "preAllocSize",
+            "autopurge.purgeInterval",
+            "autopurge.snapRetainCount",
+        ],
         consensus: Consensus::Standalone,
     },
     Engine {
@@ -90,6 +101,14 @@ pub(crate) static ENGINES: [Engine; 3] = [
         new_cluster: " throughput=100MB/s",
         small_files: "",
         real_files: " preAllocSize=64MiB",
+        main_settings: [
+            "nodes",
+            "latency",
+            "sync",
+            "tickTime",
+            "snapCount",
+            "autopurge.purgeInterval",
+        ],
         consensus: Consensus::Zab,
     },
 ];
@@ -156,6 +175,15 @@ mod tests {
         let mut rows: Vec<&str> = ENGINES.iter().map(|engine| engine.name).collect();
         rows.dedup();
         assert_eq!(rows, known);
+    }
+
+    #[test]
+    fn the_main_settings_are_settings_of_their_engine() {
+        for row in &ENGINES {
+            let engine = sim::engine::ENGINES.iter().find(|engine| engine.name == row.name);
+            let keys = engine.expect("the simulator has it").keys;
+            assert!(row.main_settings.iter().all(|key| keys.contains(key)), "{row:?}");
+        }
     }
 
     #[test]

@@ -14,7 +14,7 @@ use web_sys::{Element, HtmlInputElement, HtmlSelectElement};
 use yew::prelude::*;
 
 use crate::actions::language::use_language;
-use crate::actions::{Actions, browser, use_actions};
+use crate::actions::{Actions, browser, use_actions, use_engine};
 use crate::model::page::PageEvent;
 use crate::panels::field::Field;
 use crate::panels::text::{ToHtml as _, option, single};
@@ -284,27 +284,53 @@ struct SettingProps {
     settings: Vec<(String, String)>,
 }
 
+/// Offers the engine's main settings. *More* adds all others.
 #[component]
 fn SettingFields(SettingProps { settings }: &SettingProps) -> Html {
-    use_language();
-    let at = use_state(|| 0);
-    let (key, text) = settings.get(*at).cloned().unwrap_or_default();
+    let main = use_engine().facts.main_settings;
+    let select = use_node_ref();
+    let has_all = use_state_eq(|| false);
+    let picked = use_state(|| main[0].to_owned());
+    let key = (*picked).clone();
+    let text = settings.iter().find(|(own, _)| *own == key).map(|(_, value)| value.clone());
+    let mut offered = main.to_vec();
+    if *has_all {
+        offered
+            .extend(settings.iter().map(|(own, _)| own.as_str()).filter(|own| !main.contains(own)));
+    }
+    let onchange =
+        move |event: Event| picked.set(event.target_unchecked_into::<HtmlSelectElement>().value());
+    let show_all = {
+        let has_all = has_all.clone();
+        let select = select.clone();
+        move |_| {
+            has_all.set(true);
+            // The button disappears.
+            select.cast::<Element>().iter().for_each(browser::focus);
+        }
+    };
     html! {
         <>
             <select
+                ref={select}
                 name={SENT}
                 class="mono grows"
                 aria-label={steps::SETTING.spoken()}
-                onchange={move |it| at.set(chosen(&it))}
+                {onchange}
             >
-                { for settings.iter().map(|(own, _)| option(own, own, *own == key)) }
+                { for offered.iter().map(|own| option(own, own, *own == key)) }
             </select>
+            if !*has_all {
+                <button type="button" class="plain" onclick={show_all}>
+                    { words::MORE.html() }
+                </button>
+            }
             <Field
                 key={key.clone()}
                 name={SENT}
                 label={steps::NEW_VALUE}
                 placeholder={steps::DEFAULT.spoken()}
-                {text}
+                text={text.unwrap_or_default()}
             />
             <p>
                 { steps::SETTINGS_HINT.html() }

@@ -175,6 +175,22 @@ fn step_that_is_put_back_restores_the_run() {
 }
 
 #[test]
+fn added_step_can_be_a_line_of_a_real_client() {
+    for (preset, line, row) in [
+        ("etcd", "etcdctl put pet owl", "Write pet=owl"),
+        ("etcd", "$ ETCDCTL_API=3 etcdctl get pet", "Read pet"),
+        ("zookeeper", "bin/zkCli.sh -server localhost:2181 get /pet", "Read /pet"),
+    ] {
+        let mut tab = Tab::by_hand(preset);
+        tab.write("cat");
+        tab.frames();
+        tab.change(StepChange::Insert(0, line.into()));
+        let rows = tab.rows();
+        assert!(rows.iter().any(|own| own.starts_with(row)), "{line}: {rows:?}");
+    }
+}
+
+#[test]
 fn added_step_interrupts_nothing() {
     let mut tab = Tab::after_moves("etcd", CRASH_IN_WRITE);
     tab.change(StepChange::Insert(0, "put pet “big owl”".into()));
