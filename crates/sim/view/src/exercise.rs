@@ -1,10 +1,32 @@
 //! An attempt at an exercise: the terminal, the goals and the debrief.
 
-use phrase::Phrase;
+use phrase::{Phrase, Text, text};
 use serde::{Deserialize, Serialize};
 
 /// The line that stands for Ctrl-C in an attempt. No time passes after it.
 pub const INTERRUPT: &str = "^C";
+
+/// What the terminal's `help` prints. Unlike the output of real programs, the web app translates it.
+pub const HELP: Text = text!(
+    "\
+Servers    etcd $N2 [FLAG]…    starts n2 in the background; it logs to n2.log
+           ps, kill [-9] PID, wait PID
+Clients    etcdctl, etcdutl    both have --help
+           curl n2:2379/health, /metrics, /livez, /readyz, /version
+Files      ls, find, cp -a, mv, rm -r, mkdir
+Text       cat, head, tail, grep, egrep, cut, sort, tr, wc, tee, echo, seq
+Time       date, sleep SECONDS, time COMMAND, timeout SECONDS etcdctl watch KEY
+Variables  $N1, $N2, …         each server's usual flags
+           $P1, $P2, …         the process IDs that the servers had at first
+           $ALL, $CLUSTER      the values for --endpoints and --initial-cluster
+Syntax     quotes, #, \\, A=b, export, $A, $(…), $((…)), |, ;, &&, ||, >, 2>&1, &, $!, $?
+           <<EOF, {a,b}, {1..3}, *, ~, set -e, exit, for A in …; do …; done
+
+The hosts are n1, n2 and so on, or 127.46.0.1, 127.46.0.2 and so on. localhost is n1.
+As in real etcd, a --listen-… URL needs the address, not the name.
+There are no conditions, functions, other loops, editors, jq, ssh, sudo or systemctl.
+"
+);
 
 /// An exercise after some command lines. A terminal session is an exercise without goals.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

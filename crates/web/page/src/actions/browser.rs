@@ -225,6 +225,12 @@ pub(crate) fn find(selector: &str) -> Option<HtmlElement> {
     document().query_selector(selector).ok()?.map(JsCast::unchecked_into)
 }
 
+/// Finds all elements that match a selector.
+pub(crate) fn find_all(selector: &str) -> impl Iterator<Item = Element> + use<> {
+    let all = document().query_selector_all(selector).ok();
+    (0..).map_while(move |at| all.as_ref()?.item(at)?.dyn_into().ok())
+}
+
 /// Closes the open menu; returns whether there was one.
 pub(crate) fn close_menu() -> bool {
     find(":popover-open").is_some_and(|menu| menu.hide_popover().is_ok())

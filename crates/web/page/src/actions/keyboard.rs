@@ -1,15 +1,17 @@
 //! Dispatches keyboard shortcuts, except for keys that a text field, a list or the browser handles.
 
 use gloo::events::{EventListener, EventListenerOptions};
+use sim_view::Node;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, KeyboardEvent};
 use yew::prelude::*;
 
+use crate::model::layout::Layout;
 use crate::model::page::Page;
 
 use super::browser::document;
 use super::table::{Action, Free};
-use super::{Actions, navigation};
+use super::{Actions, navigation, story};
 
 /// Listens to keys on the whole page.
 #[hook]
@@ -21,6 +23,9 @@ pub(crate) fn use_keyboard(actions: &Actions) {
             EventListener::new_with_options(&document(), "keydown", options, move |event| {
                 let Some(event) = event.dyn_ref::<KeyboardEvent>() else { return };
                 let (key, page) = (event.key(), actions.page());
+                if let Some(node) = asked_click(event, &page) {
+                    return story::clicked(&actions, node);
+                }
                 let action =
                     along_time(event).or_else(|| Action::of_key(&key, page.navigation.layout));
                 if let Some(action) = action.filter(|action| is_free(event, *action, &page)) {
@@ -47,6 +52,19 @@ fn keep_composing_keys() -> EventListener {
             event.stop_propagation();
         }
     })
+}
+
+/// Returns the server that Enter clicks at a step that asks for a click: the one with the focus, or else the right one.
+fn asked_click(event: &KeyboardEvent, page: &Page) -> Option<Node> {
+    let (wanted, _) = page.narration()?.staging.click.as_ref()?;
+    let at: Element = event.target()?.dyn_into().ok()?;
+    let is_story = page.navigation.layout == Layout::Story && !page.covered();
+    // These do something else with Enter.
+    let is_on_control = matches!(at.closest("a, button, input, summary"), Ok(Some(_)));
+    if event.key() != "Enter" || event.repeat() || !is_story || is_on_control {
+        return None;
+    }
+    if at.matches(".node").unwrap_or(false) { page.selected } else { Some(*wanted) }
 }
 
 /// Moves through time with the arrow keys while the timeline has the focus.

@@ -59,6 +59,7 @@ pub(crate) async fn begin() -> Option<Phrase> {
 
 /// Changes the language, and remembers the choice.
 pub(crate) fn choose(actions: &Actions, tag: String) {
+    actions.retry();
     let actions = actions.clone();
     spawn_local(async move {
         let spoken = speak(&tag).await.map(|()| browser::remember(browser::LANGUAGE_KEY, &tag));

@@ -10,6 +10,7 @@ pub(crate) mod crash_test;
 mod decoder;
 pub(crate) mod draft;
 pub(crate) mod files;
+pub(crate) mod in_view;
 pub(crate) mod keyboard;
 pub(crate) mod language;
 pub(crate) mod live;
@@ -166,6 +167,7 @@ impl Actions {
     /// Executes a scenario command on behalf of a button.
     pub(crate) fn perform(&self, line: String) {
         browser::ask_to_keep();
+        self.retry();
         let seen = self
             .page()
             .scene
@@ -236,8 +238,14 @@ impl Actions {
         });
     }
 
+    /// Clears the last error, since it would outlast a second try that succeeds.
+    pub(super) fn retry(&self) {
+        self.dispatch(PageEvent::RefusalRead);
+    }
+
     /// Sends a request, and shows a notice if the worker rejects it.
     pub(crate) fn try_to(&self, request: Request) {
+        self.retry();
         self.spawn(said(self.clone(), self.request(request)));
     }
 
@@ -280,6 +288,7 @@ impl Actions {
 
     /// Downloads the session file that a command asks for.
     fn download_session(&self, request: Request) {
+        self.retry();
         let Some(coming) = self.worker.as_ref().map(|worker| worker.request_file(request)) else {
             return;
         };

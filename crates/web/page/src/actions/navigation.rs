@@ -33,6 +33,7 @@ pub(crate) fn hello(address: &Address, is_embedded: bool) -> Option<Command> {
 /// Follows the URL, and writes the address of the layout into it.
 #[hook]
 pub(crate) fn use_address(page: &Page, actions: &Actions) {
+    let reader = actions.reader().clone();
     // The first render does not know its address yet.
     let (actions, was_loading) = (actions.clone(), use_mut_ref(|| None));
     use_effect_with((), move |()| {
@@ -56,18 +57,18 @@ pub(crate) fn use_address(page: &Page, actions: &Actions) {
         let waits =
             *is_loading && wanted.as_ref().is_some_and(|it| !browser::address().is_left_for(it));
         if let Some(was_loading) = was_loading.replace(Some(*is_loading)).filter(|_| !waits) {
-            write(wanted.as_ref(), was_loading);
+            write(wanted.as_ref(), was_loading, reader.has_sample());
         }
     });
 }
 
 /// A run that did not open as its address said, such as an unknown story, leaves no entry in the history. Otherwise the
 /// Back button would only open it again.
-fn write(wanted: Option<&Address>, is_redirect: bool) {
+fn write(wanted: Option<&Address>, is_redirect: bool, is_sample: bool) {
     let current = browser::address();
     match (&current, wanted) {
         (Address::Link(_), None) | (Address::Sample(..), Some(Address::Directory(None))) => {}
-        (Address::Sample(folder, _), Some(Address::Directory(Some(place)))) => {
+        (Address::Sample(folder, _), Some(Address::Directory(Some(place)))) if is_sample => {
             let wanted = Address::Sample(folder.clone(), place.clone());
             browser::set_address(&wanted, current.is_left_for(&wanted));
         }
@@ -109,6 +110,13 @@ pub(crate) fn open(actions: &Actions, address: Address) {
             actions.send(Command::Visit { link });
         }
     }
+}
+
+/// Opens a sample directory, with the address that opens it again after a reload.
+pub(crate) fn open_sample(actions: &Actions, folder: String) {
+    let address = Address::Sample(folder, Place::default());
+    browser::set_address(&address, false);
+    open(actions, address);
 }
 
 /// Shows a tab of the open directory, if it has that tab.

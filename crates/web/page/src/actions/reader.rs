@@ -147,8 +147,12 @@ impl Reader {
 
     /// Whether the user chose the open directory from several.
     pub(crate) fn has_choice(&self) -> bool {
-        // A sample is a folder too, but its archive has no name.
-        !self.inner.folder.borrow().is_empty() && !self.inner.files.borrow().0.is_empty()
+        !self.inner.folder.borrow().is_empty() && !self.has_sample()
+    }
+
+    /// Whether the last files were the samples, whose archive has no name.
+    pub(super) fn has_sample(&self) -> bool {
+        self.inner.files.borrow().0.is_empty()
     }
 
     /// Replaces the repaired copy with the source directory.

@@ -80,6 +80,7 @@ pub(crate) async fn sources() -> Result<Vec<Source>, Phrase> {
 
 /// Shows the upstream source links.
 pub(super) fn show_sources(actions: &Actions) {
+    actions.retry();
     let actions = actions.clone();
     spawn_local(async move {
         let table = sources().await;
@@ -90,7 +91,7 @@ pub(super) fn show_sources(actions: &Actions) {
 }
 
 /// Opens a sample directory at its verdict. All samples are folders in one archive.
-pub(crate) fn open_sample(actions: &Actions, folder: String, place: Place) {
+pub(super) fn open_sample(actions: &Actions, folder: String, place: Place) {
     let (actions, reader) = (actions.clone(), actions.reader().clone());
     reader.dispatch(ReadingEvent::Opening(folder.clone()));
     actions.reader().clone().open_with(async move {

@@ -80,7 +80,7 @@ pub(crate) struct Page {
     pub(crate) dismissed: Set<Reminder>,
     /// The list entry of the saved cluster that was opened last.
     pub(crate) entry: Option<web_protocol::Entry>,
-    /// How the session opened. Cleared when the user dismisses the notice.
+    /// How the session opened. Cleared when the user dismisses the notice, or acts again.
     pub(crate) opening: Option<Opening>,
     /// The worker's warning about the open run, until the user dismisses it.
     pub(crate) notice: Option<Phrase>,
@@ -474,8 +474,9 @@ impl Page {
         }
     }
 
-    /// Dismisses the notice that the session was restored.
+    /// Dismisses the last error, and the notice that the session was restored.
     fn acted(&mut self) {
+        self.refusal = None;
         self.opening.take_if(|opening| {
             matches!(opening, Opening::Recovered(recovery) if recovery.damaged.is_empty())
         });
@@ -483,7 +484,6 @@ impl Page {
 
     fn asked(&mut self, line: &str) {
         self.acted();
-        self.refusal = None;
         self.console_mut().asked(line);
     }
 

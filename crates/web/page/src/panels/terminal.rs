@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use sim_view::exercise::{ExerciseView, INTERRUPT, TerminalEntry};
+use sim_view::exercise::{ExerciseView, HELP, INTERRUPT, TerminalEntry};
 use web_protocol::{ExerciseAct, Usage};
 use yew::prelude::*;
 
@@ -89,7 +89,7 @@ fn entry((at, entry): (usize, &TerminalEntry)) -> Html {
             (false, true) => "table",
             (false, false) => "",
         };
-        within("span", class, text)
+        within("span", class, if text == HELP.english() { HELP.spoken() } else { text })
     };
     html! {
         <>

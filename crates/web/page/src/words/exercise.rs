@@ -31,6 +31,10 @@ pub(crate) const BACK_BEFORE: Text = text!("Go back to before it");
 pub(crate) const WOULD_HAVE_WORKED: Text = text!("What would have worked");
 pub(crate) const TO_REMEMBER: Text = text!("What to remember");
 
+pub(crate) fn discard_from(command: usize) -> String {
+    said!("Discard command {command} and all after it")
+}
+
 pub(crate) fn try_again(command: usize) -> String {
     said!("Try again from command {command}")
 }

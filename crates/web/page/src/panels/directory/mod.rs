@@ -12,8 +12,7 @@ mod rewrite;
 
 use std::rc::Rc;
 
-use crate::actions::{Actions, files, site, use_actions};
-use crate::model::address::Place;
+use crate::actions::{Actions, files, navigation, use_actions};
 use crate::model::directory::{Directory, Look, Reading, ReadingEvent};
 use crate::words;
 use phrase::{Phrase, Text};
@@ -243,7 +242,7 @@ fn samples(
             "choice",
             word,
             actions.clicking(move |actions| {
-                site::open_sample(actions, format!("{engine}-{state}"), Place::default());
+                navigation::open_sample(actions, format!("{engine}-{state}"));
             }),
         )
     };

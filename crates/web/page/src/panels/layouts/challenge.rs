@@ -9,6 +9,7 @@ use crate::model::page::{Page, PageEvent};
 use crate::model::view_model::ViewModel;
 use crate::panels::cluster_view::motion::SharedMotion;
 use crate::panels::cluster_view::{ClusterDiagram, Purpose};
+use crate::panels::focus::use_kept_focus;
 use crate::panels::logs::Cluster;
 use crate::panels::notices::notices;
 use crate::panels::sentence::{self, sentence};
@@ -243,6 +244,8 @@ struct DockProps {
 fn Dock(props: &DockProps) -> Html {
     let (actions, pointed) = (use_actions(), use_state_eq(|| None::<String>));
     browser::use_title(props.title.clone());
+    let dock = use_node_ref();
+    use_kept_focus(&dock, Some("button:last-child"));
     let (kept, is_full) = (props.moves, props.moves >= MOVES_MAX);
     let choice = |(one, is_possible): &(MoveView, bool)| {
         let (line, is_possible) = (one.line.clone(), *is_possible && !is_full);
@@ -273,7 +276,7 @@ fn Dock(props: &DockProps) -> Html {
         None => props.rule.into(),
     };
     html! {
-        <div class="dock">
+        <div class="dock" ref={dock} tabindex="-1">
             if let Some(ending) = props.ending.clone() {
                 <div>{ ending }</div>
             } else {

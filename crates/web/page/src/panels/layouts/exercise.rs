@@ -6,7 +6,7 @@ use web_protocol::ExerciseAct;
 use yew::prelude::*;
 
 use super::challenge::{big, next_button, point};
-use crate::actions::{Actions, story};
+use crate::actions::{Actions, story, use_actions};
 use crate::model::page::{Page, PageEvent};
 use crate::model::view_model::ViewModel;
 use crate::panels::cluster_view::{ClusterDiagram, Purpose};
@@ -49,7 +49,7 @@ pub(super) fn exercise(
     html! {
         <>
             { notices(actions, page) }
-            { track(actions, attempt) }
+            <Track attempt={attempt.clone()} />
             <section class="say">
                 <div aria-live="polite">{ alert(attempt) }</div>
                 { buttons(actions, page, attempt, ended) }
@@ -70,14 +70,30 @@ fn go_back(actions: &Actions, lines: usize) -> Callback<MouseEvent> {
     actions.clicking(move |actions| story::practice(actions, ExerciseAct::GoBack(lines)))
 }
 
-/// Draws a dot for each command. A click goes back to that point.
-fn track(actions: &Actions, attempt: &ExerciseView) -> Html {
+#[derive(Properties, PartialEq)]
+struct TrackProps {
+    attempt: std::rc::Rc<ExerciseView>,
+}
+
+/// Draws a dot for each command. Going back discards what the user has typed since, so a click only offers that.
+#[component]
+fn Track(TrackProps { attempt }: &TrackProps) -> Html {
+    let actions = use_actions();
     let count = attempt.entries.len();
+    let picked = use_state_eq(|| None);
+    use_effect_with(count, {
+        let picked = picked.setter();
+        move |_| picked.set(None)
+    });
+    let pick = |kept: Option<usize>| {
+        let picked = picked.setter();
+        Callback::from(move |_: MouseEvent| picked.set(kept))
+    };
     let blames = attempt.verdict.as_ref().map_or(&[][..], |verdict| &verdict.blames);
     let command = |kept: usize| {
         let label = kept.checked_sub(1).map(|at| attempt.entries[at].label.as_str().into());
         let class = if blames.iter().any(|(at, _)| at + 1 == kept) { "been harm" } else { "been" };
-        point(class, (kept, count), label, go_back(actions, kept))
+        point(class, (kept, count), label, pick(Some(kept)))
     };
     html! {
         <div class={classes!("track", (count > 14).then_some("long"))}>
@@ -86,6 +102,13 @@ fn track(actions: &Actions, attempt: &ExerciseView) -> Html {
             </ol>
             if count == 0 {
                 { within("p", "", words::NO_COMMANDS) }
+            } else if let Some(kept) = picked.filter(|kept| *kept < count) {
+                <div class="going-back" role="status">
+                    <button class="strong" onclick={go_back(&actions, kept)}>
+                        { words::discard_from(kept + 1) }
+                    </button>
+                    { button("", words::CANCEL, pick(None)) }
+                </div>
             }
         </div>
     }
