@@ -132,12 +132,12 @@ export async function picture({ page }, screen, state) {
   await screenshot(page, screen, state);
   await fits(page, `${state} on ${screen}`);
   // A phone has each state of the workbench with folded and with unfolded steps.
-  const toggle = page.locator(".screen:not([inert]) .unfold:visible");
+  const toggle = page.locator(".screen:not([inert]) .run-steps .unfold:visible");
   if ((await toggle.count()) === 0) return;
   const wasUnfolded = (await toggle.getAttribute("aria-expanded")) === "true";
   for (const isUnfolded of [!wasUnfolded, wasUnfolded]) {
     await toggle.dispatchEvent("click");
-    await page.locator(`.unfold[aria-expanded=${isUnfolded}]`).waitFor();
+    await page.locator(`.run-steps .unfold[aria-expanded=${isUnfolded}]`).waitFor();
     await fits(page, `${state} on ${screen}, ${isUnfolded ? "unfolded" : "folded"}`);
   }
 }

@@ -4,7 +4,7 @@ use phrase::Phrase;
 use serde::{Deserialize, Serialize};
 
 use crate::base::Node;
-use crate::{Color, Label, MessageCard};
+use crate::{Color, Label, MessageCard, Palette};
 
 /// What the cluster picture adds to the servers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -13,6 +13,8 @@ pub struct Annotations {
     pub key: Option<String>,
     /// Each server's own applied value of that key. Empty if no key is followed.
     pub values: Vec<Option<Value>>,
+    /// The colors of all values.
+    pub palette: Palette,
     /// In a challenge, what else holds for each server, such as "paused".
     pub remarks: Vec<Phrase>,
     /// The few clients that were active last, in a fixed order.
@@ -90,6 +92,8 @@ pub struct ClientView {
     pub reply: Reply,
     /// Whether the client has a session, but no connection to a server.
     pub is_disconnected: bool,
+    /// Whether another action has run since the reply.
+    pub is_past: bool,
 }
 
 /// What a client knows about a request.

@@ -25,6 +25,7 @@ mod logs;
 mod outcome;
 mod over_time;
 mod pages;
+mod palette;
 mod raft_log;
 mod response;
 mod server;
@@ -76,6 +77,7 @@ pub use over_time::{CurvesView, Dashed, DashedView, Effect, OverTimeView, Steady
 pub use pages::{
     MetaPage, OpenedPage, PagePick, PageRow, PageStrip, PageTree, TreeLevel, TreePage,
 };
+pub use palette::Palette;
 pub use raft_log::{
     DroppedBy, DroppedView, Ents, Lookup, LookupError, RaftView, Slot, SnapshotMetadata,
     StorageMethod, Unstable,

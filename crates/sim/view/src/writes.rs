@@ -20,6 +20,20 @@ fn item(value: &[u8]) -> Option<&[u8]> {
     (digits > 0 && padding.iter().all(|byte| *byte == b'.')).then_some(text)
 }
 
+/// Formats bytes as one line. It also escapes the signs that change the direction of text, since they would reverse the
+/// words around a label.
+fn excerpt(bytes: &[u8]) -> String {
+    let mut text = String::new();
+    for sign in files::report::excerpt(bytes).chars() {
+        if matches!(sign, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}') {
+            text.extend(sign.escape_default());
+        } else {
+            text.push(sign);
+        }
+    }
+    text
+}
+
 /// A command or log entry, short enough for a tile. Unprintable bytes are escaped.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Label {
@@ -37,7 +51,7 @@ pub enum Label {
 impl Label {
     /// Labels a write of a value.
     pub fn put(key: &[u8], value: &[u8]) -> Label {
-        Label::Put { key: files::report::excerpt(key), value: Label::value(value) }
+        Label::Put { key: excerpt(key), value: Label::value(value) }
     }
 
     /// Shortens a value. A workload's values are counters with leading zeros, so their end tells them apart.
@@ -48,9 +62,9 @@ impl Label {
                 crate::base::print_size(value.len() as u64)
             }
             Some(end) if value.len() > 8 && value.starts_with(b"0000") => {
-                format!("…{}", files::report::excerpt(end))
+                format!("…{}", excerpt(end))
             }
-            _ => files::report::excerpt(item(value).unwrap_or(value)),
+            _ => excerpt(item(value).unwrap_or(value)),
         }
     }
 
@@ -59,7 +73,7 @@ impl Label {
         if let Label::Put { key, .. } = self { Some(key) } else { None }
     }
 
-    /// Returns the color in every picture.
+    /// Returns its usual color. A run's [`Palette`](crate::Palette) may give it another.
     pub fn color(&self) -> Color {
         if let Label::Put { value, .. } = self { Color::of(value) } else { Color::Slate }
     }
@@ -71,7 +85,7 @@ impl Label {
 
     /// Labels a command by its verb and its key.
     pub fn of_key(verb: &str, key: &[u8]) -> Label {
-        Label::Other(format!("{verb} {}", files::report::excerpt(key)))
+        Label::Other(format!("{verb} {}", excerpt(key)))
     }
 }
 
@@ -84,7 +98,7 @@ impl fmt::Display for Label {
     }
 }
 
-/// The color of a value. It depends on nothing else, so it is the same on every server and after a reload.
+/// The color of a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[expect(missing_docs, reason = "the names are the colors")]
 pub enum Color {
@@ -101,10 +115,10 @@ pub enum Color {
 
 impl Color {
     /// The colors of values that name none.
-    const HASHED: [Color; 6] =
+    pub(crate) const HASHED: [Color; 6] =
         [Color::Teal, Color::Amber, Color::Blue, Color::Pink, Color::Lime, Color::Violet];
 
-    /// Returns the color of a value in the form of [`Label::value`].
+    /// Returns the usual color of a value in the form of [`Label::value`].
     pub fn of(value: &str) -> Color {
         // A workload's counters would flash through all colors, and hide the writes between them.
         if value.starts_with('…') || item(value.as_bytes()).is_some() {

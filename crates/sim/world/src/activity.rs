@@ -127,6 +127,15 @@ pub struct Requests {
     pub ended: Option<Arc<Ended>>,
     /// Whether the client did not get the response to the latest request.
     pub is_lost: bool,
+    /// Whether an action has run since the latest request ended.
+    pub is_past: bool,
+}
+
+impl Requests {
+    /// Whether the latest request has ended.
+    pub fn has_ended(&self) -> bool {
+        self.ended.as_ref().is_some_and(|ended| ended.operation.request == self.request)
+    }
 }
 
 fn push<T>(list: &mut VecDeque<T>, item: T) {
@@ -211,6 +220,9 @@ impl Activity {
 
     fn acted(&mut self, at_ns: u64, action: &Action) {
         self.has_acted = true;
+        for requests in &mut self.clients {
+            requests.is_past = requests.has_ended();
+        }
         for over_ns in self.campaigns.values_mut().filter_map(|one| one.over_ns.as_mut()) {
             *over_ns = at_ns;
         }
@@ -273,6 +285,7 @@ impl Activity {
                 .is_none_or(|known| known.has_one_key && known.command.key() == command.key()),
             ended: known.and_then(|known| known.ended),
             is_lost: false,
+            is_past: false,
         };
         push(&mut self.clients, requests);
     }

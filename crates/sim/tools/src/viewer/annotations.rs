@@ -6,9 +6,10 @@ use sim::base::{ClientId, MILLISECOND_NS, Node, Role};
 use sim::client::Watcher;
 use sim::engine::Ended;
 use sim::machine::Machine;
+use sim::scenario::{Action, Statement};
 use sim::trails::Followed;
 use sim::view::{
-    Annotations, Client, ClientName, ClientView, Color, Label, NodeView, Reply, Tally, Value,
+    Annotations, Client, ClientName, ClientView, Label, NodeView, Palette, Reply, Tally, Value,
 };
 use sim::world::World;
 
@@ -20,6 +21,8 @@ const CLIENTS_SHOWN: usize = 4;
 const FEW_REQUESTS: u64 = 3;
 /// After this many requests to one server in a row, a workload is drawn next to it.
 const SETTLED_REQUESTS: u64 = 12;
+/// Each frame reads this many lines of the run. The values of later lines have their usual colors.
+const COLORED_LINES_MAX: usize = 200;
 /// A workload that has had no reply for this long is waiting.
 const STALLED_NS: u64 = 250 * MILLISECOND_NS;
 
@@ -33,8 +36,10 @@ pub(super) fn annotations(
 ) -> Annotations {
     let activity = world.activity.as_deref();
     let key = named.map(Vec::from).or_else(|| followed_key(world, writes, is_guided));
-    let value =
-        |key: &[u8], machine: &Machine| Some(colored(Label::value(&machine.server()?.value(key)?)));
+    let palette = palette(world);
+    let value = |key: &[u8], machine: &Machine| {
+        Some(colored(Label::value(&machine.server()?.value(key)?), &palette))
+    };
     let is_armed = |machine: &&Machine| {
         machine.is_up() && (machine.is_armed() || machine.disk.is_counting_down())
     };
@@ -53,7 +58,9 @@ pub(super) fn annotations(
             .flat_map(|from| world.up().map(move |to| (from, to)))
             .filter(|(from, to)| world.network().loses_appends(*from, *to))
             .collect(),
-        clients: activity.map(|activity| clients(world, activity, is_guided)).unwrap_or_default(),
+        clients: activity
+            .map(|activity| clients(world, activity, &palette, is_guided))
+            .unwrap_or_default(),
         tallies: activity
             .map(|activity| tallies(world, activity, nodes, is_guided))
             .unwrap_or_default(),
@@ -72,7 +79,19 @@ pub(super) fn annotations(
             .filter(|one| one.boots > 0 && world.is_outside(one.node))
             .map(|one| one.node)
             .collect(),
+        palette,
     }
+}
+
+/// Gives the values of a run's commands their colors.
+pub(super) fn palette(world: &World) -> Palette {
+    let mut palette = Palette::default();
+    for line in world.recorded_lines().iter().take(COLORED_LINES_MAX) {
+        if let Statement::At(_, Action::Client(request)) = &line.statement {
+            palette.add(request.command.label());
+        }
+    }
+    palette
 }
 
 /// Chooses the key whose values the servers show. In a cluster at rest it depends only on the stored data, so a reload
@@ -103,19 +122,19 @@ fn requested_key<'a>(world: &'a World, writes: &'a [Followed]) -> Option<&'a str
     })
 }
 
-fn colored(text: String) -> Value {
-    Value { color: Some(Color::of(&text)), text }
+fn colored(text: String, palette: &Palette) -> Value {
+    Value { color: Some(palette.of_value(&text)), text }
 }
 
 /// Returns what a client knows about a request that has ended.
-pub(super) fn reply(ended: &Ended) -> Reply {
+pub(super) fn reply(ended: &Ended, palette: &Palette) -> Reply {
     let reply = ended.response().into_reply();
     let Reply::Read(Some(value)) = reply else { return reply };
     // An empty value has no picture.
     if value.text.is_empty() {
         return Reply::Ok;
     }
-    Reply::Read(Some(colored(value.text)))
+    Reply::Read(Some(colored(value.text, palette)))
 }
 
 /// Whether a workload has run since a client's finished request.
@@ -125,14 +144,15 @@ fn is_outdated(requests: &Requests, activity: &Activity) -> bool {
             && other.count > FEW_REQUESTS
             && matches!(other.client, Client::Load(_))
     };
-    has_ended(requests) && activity.clients.iter().any(is_later)
+    requests.has_ended() && activity.clients.iter().any(is_later)
 }
 
-fn has_ended(requests: &Requests) -> bool {
-    requests.ended.as_ref().is_some_and(|ended| ended.operation.request == requests.request)
-}
-
-fn clients(world: &World, activity: &Activity, is_guided: bool) -> Vec<ClientView> {
+fn clients(
+    world: &World,
+    activity: &Activity,
+    palette: &Palette,
+    is_guided: bool,
+) -> Vec<ClientView> {
     let is_shown = |one: &&Requests| match one.client {
         Client::Load(load) if one.count > FEW_REQUESTS => {
             world.clients().workloads().any(|own| own.client == load)
@@ -146,7 +166,7 @@ fn clients(world: &World, activity: &Activity, is_guided: bool) -> Vec<ClientVie
         }
         Client::Load(_) | Client::Watcher(_) => true,
     };
-    let has_left = |one: &Requests| !is_guided && one.command.verb() == "close" && has_ended(one);
+    let has_left = |one: &Requests| !is_guided && one.command.verb() == "close" && one.has_ended();
     let mut shown: Vec<&Requests> =
         activity.clients.iter().rev().filter(|one| is_shown(one) && !has_left(one)).collect();
     // Busy workloads would take turns at the end of the list.
@@ -156,7 +176,8 @@ fn clients(world: &World, activity: &Activity, is_guided: bool) -> Vec<ClientVie
         client @ (Client::Console | Client::Load(_) | Client::Watcher(_)) => client,
     });
     shown.truncate(CLIENTS_SHOWN);
-    let mut views: Vec<ClientView> = shown.into_iter().map(|one| client(world, one)).collect();
+    let mut views: Vec<ClientView> =
+        shown.into_iter().map(|one| client(world, one, palette)).collect();
     for view in world
         .clients()
         .watchers()
@@ -186,6 +207,7 @@ fn silent_client(world: &World, session: &Watcher) -> Option<ClientView> {
         requests: 1,
         reply: if world.is_connected(session) { Reply::Ok } else { Reply::Waiting },
         is_disconnected: false,
+        is_past: false,
     })
 }
 
@@ -206,10 +228,11 @@ fn watcher(watch: &Watcher) -> Option<ClientView> {
             Reply::Needs(watch.next_revision())
         },
         is_disconnected: watch.stream.is_none(),
+        is_past: false,
     })
 }
 
-fn client(world: &World, requests: &Requests) -> ClientView {
+fn client(world: &World, requests: &Requests, palette: &Palette) -> ClientView {
     let is_busy = matches!(requests.client, Client::Load(_)) && requests.count > FEW_REQUESTS;
     let is_current = |ended: &&Ended| {
         ended.operation.request == requests.request
@@ -221,7 +244,8 @@ fn client(world: &World, requests: &Requests) -> ClientView {
         Client::Console | Client::Load(_) | Client::External(_) | Client::Watcher(_) => None,
     };
     let is_disconnected = own.is_some_and(|it| !world.is_connected(it));
-    let reply = match requests.ended.as_deref().filter(is_current).map(reply) {
+    let ended = requests.ended.as_deref().filter(is_current);
+    let reply = match ended.map(|ended| reply(ended, palette)) {
         _ if own.is_some_and(Watcher::has_vanished) => Reply::Dead,
         Some(_) if requests.is_lost => Reply::Lost,
         Some(Reply::Ok) if is_disconnected => Reply::Disconnected,
@@ -236,6 +260,7 @@ fn client(world: &World, requests: &Requests) -> ClientView {
         label: requests.command.label(),
         requests: if is_busy { requests.count } else { 1 },
         is_disconnected: is_disconnected && reply != Reply::Waiting,
+        is_past: requests.is_past,
         reply,
     }
 }

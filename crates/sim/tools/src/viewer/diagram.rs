@@ -14,7 +14,7 @@ use sim::view::{
 };
 use sim::world::World;
 
-use super::annotations::reply;
+use super::annotations::{palette, reply};
 use super::messages::{class_of, client_message};
 
 /// The most messages in a diagram.
@@ -239,7 +239,7 @@ impl<'a> Hops<'a> {
             let known =
                 world.clients().ended().rev().find(|ended| ended.operation.request == request);
             let plain = if outcome == Outcome::Acknowledged { Reply::Ok } else { Reply::Failed };
-            hop.tag = Some(Tag::Reply(known.map_or(plain, |ended| reply(ended))));
+            hop.tag = Some(Tag::Reply(known.map_or(plain, |ended| reply(ended, &palette(world)))));
         }
     }
 

@@ -94,7 +94,10 @@ impl Viewer {
         let annotations = annotations(world, &cluster.nodes, &writes, named, is_guided);
         let diagram = query.has_diagram.then(|| diagram(world));
         let card = query.message.and_then(|id| card(world, id));
-        let writes: Vec<_> = writes.into_iter().map(|write| write.view).collect();
+        let mut writes: Vec<_> = writes.into_iter().map(|write| write.view).collect();
+        for write in &mut writes {
+            write.color = annotations.palette.of(&write.label);
+        }
         let storage = node
             .filter(|_| query.has_storage)
             .map(|node| self.storage.view(&mut self.caches, world, node, query, &writes));

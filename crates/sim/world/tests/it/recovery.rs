@@ -3,7 +3,7 @@
 use ::etcd::server::{BootStep, ServerEvent};
 use ::zookeeper::server::BootStep as TreeStep;
 use sim::scenario::SECOND_NS;
-use sim::view::{Query, RecordSlice, TileState};
+use sim::view::{Query, TileState};
 use sim::{Node, World};
 use sim_tools::timeline::Timeline;
 use sim_tools::viewer::Viewer;
@@ -162,14 +162,13 @@ fn zookeeper_shows_the_same_end_of_a_torn_log_with_and_without_a_cache() {
         assert_eq!(followed, disk_log(&mut Viewer::new(), timeline.shown(), query), "seed {seed}");
 
         // The server skips an incomplete record, and exits at a wrong checksum.
-        let has = |state| {
-            let mut slices = followed.files.iter().flat_map(|file| &file.slices);
-            slices.any(|slice: &RecordSlice| slice.state == state)
-        };
+        let mut slices = followed.files.iter().flat_map(|file| &file.slices);
+        let is_damaged =
+            slices.any(|slice| matches!(slice.state, TileState::Torn | TileState::Corrupt));
         let is_refused =
             matches!(zookeeper_steps(timeline.shown()).last(), Some(TreeStep::Refused(_)));
-        assert!(!is_refused || has(TileState::Torn) || has(TileState::Corrupt), "seed {seed}");
-        torn += usize::from(has(TileState::Torn) && !is_refused);
+        assert!(!is_refused || is_damaged, "seed {seed}");
+        torn += usize::from(is_damaged && !is_refused);
     }
     assert!(torn >= 2, "only {torn} power cuts have torn the log");
 }

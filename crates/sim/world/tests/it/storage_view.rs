@@ -242,6 +242,33 @@ fn storage_colors_tell_the_values_of_the_lessons_and_the_workbench_apart() {
 }
 
 #[test]
+fn a_value_never_has_the_color_of_the_five_before_it_and_keeps_its_color() {
+    let values = ["milk", "dog", "oslo", "cat", "x", "red", "fox", "otter", "y", "owl", "z"];
+    assert_eq!(Color::of("milk"), Color::of("dog"), "the usual colors");
+    let lines = (2..).zip(values).map(|(second, value)| format!("{second}s put k {value}\n"));
+    let mut world =
+        crate::support::world(&format!("cluster etcd nodes=1\n{}", String::from_iter(lines)));
+    let mut colors: Vec<Color> = Vec::new();
+    for (second, value) in (2..).zip(values) {
+        while world.now_ns() < second * 1_000_000_000 + 500_000_000 {
+            world.step();
+        }
+        let view = Viewer::new().view(&world, &Query::default());
+        let palette = &view.annotations.palette;
+        let color = palette.of_value(value);
+        assert!(!colors.iter().rev().take(5).any(|other| *other == color), "{value}: {colors:?}");
+        assert_eq!(
+            view.annotations.values[0].as_ref().unwrap().color,
+            Some(color),
+            "on the server"
+        );
+        colors.push(color);
+        assert!(values.iter().zip(&colors).all(|(own, color)| palette.of_value(own) == *color));
+    }
+    assert_eq!(colors[5], Color::Red);
+}
+
+#[test]
 fn storage_and_the_circles_show_writes_that_have_no_request_trace() {
     for (cluster, _) in CLUSTERS {
         let text = format!(

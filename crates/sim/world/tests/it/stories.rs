@@ -86,7 +86,11 @@ pub(crate) fn play(scenario: &Scenario) -> Vec<Step> {
         when = if cue.is_then { when } else { &cue.when };
         let unmet = when.iter().filter(|one| !world.meets(one)).map(ToString::to_string).collect();
         let awaits_outage = when.iter().any(|one| {
-            one.is_true && matches!(one.what, Expected::Down(_) | Expected::Failed { .. })
+            one.is_true
+                && matches!(
+                    one.what,
+                    Expected::Down(_) | Expected::Failed(_) | Expected::FailedWith { .. }
+                )
         });
         let narration = world.narrate(at_ns, &[]);
         let look = narration.as_ref().and_then(|narration| narration.look.as_ref());

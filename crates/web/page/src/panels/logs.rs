@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use sim_view::{Content, EntryState, Label, LogView, Node, NodeView, WriteView};
+use sim_view::{Content, EntryState, Label, LogView, Node, NodeView, Palette, WriteView};
 use yew::prelude::*;
 
 use crate::actions::language::use_language;
@@ -35,6 +35,7 @@ pub(crate) struct Cluster {
     /// authoritative.
     leader: Option<Node>,
     writes: Rc<Vec<WriteView>>,
+    palette: Palette,
     /// The number of voters, including those that have never run.
     voters: usize,
     /// An entry that gets a column to itself.
@@ -70,6 +71,7 @@ impl Cluster {
             cuts,
             leader,
             writes: scene.writes.clone(),
+            palette: scene.annotations.palette.clone(),
             voters: scene.logs.iter().filter(|log| log.is_voter).count(),
             focus: None,
             pointed: Vec::new(),
@@ -243,7 +245,7 @@ impl Cluster {
     fn content(&self, content: Option<&Content>, entry: (u64, u64), count: u64) -> Html {
         let color = |label: &Label| {
             let followed = self.writes.iter().find(|write| write.entry == Some(entry));
-            followed.map(|write| write.color).or_else(|| color_of(label, &[]))
+            followed.map(|write| write.color).or_else(|| color_of(label, &self.palette))
         };
         match content {
             Some(Content::Command(label)) => command(label, color(label)),

@@ -8,8 +8,8 @@ use std::rc::Rc;
 
 use ordered::Map;
 use sim_view::{
-    DiagramView, Fate, Hop, Label, MessageCard, MessageClass, Node, NodeView, Party, Reply, Role,
-    Tag, WriteView,
+    DiagramView, Fate, Hop, Label, MessageCard, MessageClass, Node, NodeView, Palette, Party,
+    Reply, Role, Tag,
 };
 use web_protocol::Command;
 use web_sys::Element;
@@ -35,7 +35,7 @@ const REQUESTS_MAX: usize = 12;
 pub(crate) struct Props {
     view: Rc<DiagramView>,
     nodes: Rc<Vec<NodeView>>,
-    writes: Rc<Vec<WriteView>>,
+    palette: Palette,
     card: Option<Rc<MessageCard>>,
     now_ns: u64,
     is_playing: bool,
@@ -52,7 +52,7 @@ impl Props {
         Some(Props {
             view: scene.diagram.clone()?,
             nodes: scene.nodes.clone(),
-            writes: scene.writes.clone(),
+            palette: scene.annotations.palette.clone(),
             card: page.picked_card().cloned(),
             now_ns: scene.now_ns,
             is_playing: scene.playback.playing,
@@ -409,7 +409,7 @@ fn request_text(Request { label, answered, .. }: &Request<'_>) -> String {
 }
 
 /// Draws what a card has below its headline: the term, the other fields, and the command or reply.
-pub(crate) fn fields(engine: &EngineText, card: &MessageCard, writes: &[WriteView]) -> Html {
+pub(crate) fn fields(engine: &EngineText, card: &MessageCard, palette: &Palette) -> Html {
     let has_term =
         card.term > 0 && matches!(card.hop.class, MessageClass::Vote | MessageClass::Heartbeat);
     html! {
@@ -420,7 +420,7 @@ pub(crate) fn fields(engine: &EngineText, card: &MessageCard, writes: &[WriteVie
             if !card.fields.is_empty() {
                 <span class="fields">{ card.fields.html() }</span>
             }
-            { card.command.as_ref().map(|label| command(label, color_of(label, writes))) }
+            { card.command.as_ref().map(|label| command(label, color_of(label, palette))) }
             if let Some(Tag::Reply(reply)) = &card.hop.tag {
                 if let Reply::Read(Some(value)) = reply {
                     { pill(&value.text, value.color) }
@@ -455,7 +455,7 @@ fn readout(engine: &EngineText, props: &Props) -> Html {
         <>
             <span class="ends">{ name(hop.from) }{ "→" }{ name(hop.to) }</span>
             <b>{ card.headline.html() }</b>
-            { fields(engine, card, &props.writes) }
+            { fields(engine, card, &props.palette) }
             if matches!(hop.fate, Fate::LostOnTheWay | Fate::LostAtReceiver) {
                 <span class="broken">{ words::LOST.html() }</span>
             }

@@ -3,7 +3,6 @@
 //! A name has its [`Reference::id`] in `data-ref`, and an object has the IDs that refer to it in `data-name`.
 
 use sim_view::Label;
-use wasm_bindgen::JsCast as _;
 use web_sys::Element;
 use yew::prelude::*;
 
@@ -51,8 +50,7 @@ pub(crate) fn sentence(page: &Page, scene: &ViewModel, text: &str, has_word: boo
 }
 
 fn reference(scene: &ViewModel, text: &str, name: Reference) -> Html {
-    let label =
-        |key: &str, value: &str| Label::Put { key: key.to_owned(), value: value.to_owned() };
+    let palette = &scene.annotations.palette;
     let (class, inside) = match name {
         Reference::Server(node) => {
             (scene.node(node).map_or("", |it| Part::of(it).class()).into(), text.into())
@@ -61,22 +59,17 @@ fn reference(scene: &ViewModel, text: &str, name: Reference) -> Html {
         Reference::Term(term) => (tint(term), text.into()),
         Reference::Entry(_) => ("of-entry".into(), text.into()),
         Reference::Write { key, value } => {
-            let write = label(key, value);
-            (String::new(), command(&write, color_of(&write, &scene.writes)))
+            let write = Label::Put { key: key.to_owned(), value: value.to_owned() };
+            (String::new(), command(&write, color_of(&write, palette)))
         }
-        Reference::Value(value) => (String::new(), pill(value, color_of(&label("", value), &[]))),
+        Reference::Value(value) => (String::new(), pill(value, Some(palette.of_value(value)))),
     };
     html! { <span class={classes!("ref", class)} data-ref={name.id()}>{ inside }</span> }
 }
 
-fn elements(selector: &str) -> impl Iterator<Item = Element> {
-    let all = browser::document().query_selector_all(selector).ok();
-    (0..).map_while(move |at| all.as_ref()?.item(at)?.dyn_into().ok())
-}
-
 /// Sets `data-lit` on the objects with one of these IDs, and removes it from the others.
 fn light(ids: &[String], how: &str) {
-    for object in elements(".worlds [data-name]") {
+    for object in browser::find_all(".worlds [data-name]") {
         let names = object.get_attribute("data-name").unwrap_or_default();
         // This fails only for an invalid attribute name.
         _ = if names.split(' ').any(|name| ids.iter().any(|id| id == name)) {
@@ -90,8 +83,9 @@ fn light(ids: &[String], how: &str) {
 /// Briefly lights up everything that the step's sentence names. Consecutive steps alternate between two animations, so
 /// that an object lights up again.
 pub(crate) fn flash(step: u32) {
-    let ids: Vec<String> =
-        elements(".say h2 [data-ref]").filter_map(|it| it.get_attribute("data-ref")).collect();
+    let ids: Vec<String> = browser::find_all(".say h2 [data-ref]")
+        .filter_map(|it| it.get_attribute("data-ref"))
+        .collect();
     light(&ids, if step.is_multiple_of(2) { "even" } else { "odd" });
 }
 

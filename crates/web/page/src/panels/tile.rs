@@ -1,6 +1,6 @@
 //! Draws commands and followed writes, which look the same in every picture.
 
-use sim_view::{Color, Content, Label, Outcome, WriteView};
+use sim_view::{Color, Content, Label, Outcome, Palette, WriteView};
 use yew::prelude::*;
 
 use crate::model::sentence::Reference;
@@ -41,10 +41,9 @@ pub(crate) fn short_value(value: &str) -> String {
     shortened(value, VALUE_CHARS)
 }
 
-/// Returns a command's color, if it sets a value or is a followed write.
-pub(crate) fn color_of(label: &Label, writes: &[WriteView]) -> Option<Color> {
-    (label.key().is_some() || writes.iter().any(|write| write.label == *label))
-        .then(|| label.color())
+/// Returns a command's color, if it sets a value.
+pub(crate) fn color_of(label: &Label, palette: &Palette) -> Option<Color> {
+    label.key().is_some().then(|| palette.of(label))
 }
 
 /// Draws a value on its color.
@@ -112,10 +111,10 @@ pub(crate) fn code(label: &Label) -> Html {
 }
 
 /// Returns the color class and the text of an entry's tile in a column.
-pub(crate) fn contents(content: &Content) -> (&'static str, Html) {
+pub(crate) fn contents(content: &Content, palette: &Palette) -> (&'static str, Html) {
     match content {
         Content::Command(label) => (
-            hue(label.color()),
+            hue(palette.of(label)),
             html! {
                 <code title={label.to_string()} data-name={name_of(label)}>
                     { in_column(label) }

@@ -1,6 +1,6 @@
 //! Draws each client beside its server, with its request and what it knows about it, and the votes beside each candidate.
 
-use sim_view::{Annotations, ClientView, Color, Label, Party, Reply, Tally, WriteView};
+use sim_view::{Annotations, ClientView, Color, Label, Palette, Party, Reply, Tally};
 use yew::prelude::*;
 
 use crate::model::sentence::Reference;
@@ -10,10 +10,14 @@ use crate::words;
 
 use super::geometry::{Area, Extent, px};
 use super::ring::Ring;
-use super::seats::{TINY_CARD, VOTE, VOTERS_MAX};
+use super::seats::{LINE_CARD, TINY_CARD, VOTE, VOTERS_MAX};
 
 /// The smallest text that can be read from the back of a room.
 const FONT_MIN: f64 = 13.0;
+/// The font size of a value.
+pub(super) const VALUE_FONT: f64 = 14.0;
+/// The room for the name in a card of one line.
+const NAME_WIDTH: f64 = 50.0;
 
 /// Draws a value on its color, centered on a point. `font` is the size of the text.
 pub(super) fn pill(text: &str, color: Option<Color>, (x, y): (f64, f64), font: f64) -> Html {
@@ -40,7 +44,7 @@ pub(super) fn pill_width(text: &str, font: f64) -> f64 {
     (ems(text) * 1.08 + 0.9).max(1.6) * font
 }
 
-pub(super) fn cards(ring: &Ring, annotations: &Annotations, writes: &[WriteView]) -> Html {
+pub(super) fn cards(ring: &Ring, annotations: &Annotations) -> Html {
     let draw = |view: &ClientView| {
         let area = ring.card(view.client)?;
         let link =
@@ -53,16 +57,17 @@ pub(super) fn cards(ring: &Ring, annotations: &Annotations, writes: &[WriteView]
                 class={view.is_disconnected.then_some("disconnected")}
             >
                 <path class="link" d={link} />
-                { card(view, area, writes) }
+                { card(view, area, &annotations.palette) }
             </g>
         })
     };
     html! { <g>{ for annotations.clients.iter().filter_map(draw) }</g> }
 }
 
-fn card(view: &ClientView, area: Area, writes: &[WriteView]) -> Html {
+fn card(view: &ClientView, area: Area, palette: &Palette) -> Html {
     let Extent { width, height } = area.extent;
-    let is_tiny = area.extent == TINY_CARD;
+    let is_tiny = [TINY_CARD, LINE_CARD].contains(&area.extent);
+    let indent = if area.extent == LINE_CARD { NAME_WIDTH } else { 0.0 };
     // The height of the reply, and its middle.
     let (line, reply_y) = if is_tiny { (height, 0.0) } else { (height / 3.0, height / 3.0) };
     let font = (height / 5.0 + 0.5).max(FONT_MIN);
@@ -75,6 +80,11 @@ fn card(view: &ClientView, area: Area, writes: &[WriteView]) -> Html {
         | Reply::Disconnected
         | Reply::Dead
         | Reply::Canceled => "reply bad",
+    };
+    // The smallest card has no line for the request, so it shows the value until the reply comes.
+    let waiting_value = match (&view.label, &view.reply) {
+        (Label::Put { value, .. }, Reply::Waiting) if area.extent == TINY_CARD => Some(value),
+        _ => None,
     };
     let [left, top] = [-width / 2.0, -height / 2.0].map(px);
     let reply_path = format!(
@@ -102,6 +112,11 @@ fn card(view: &ClientView, area: Area, writes: &[WriteView]) -> Html {
             />
             if is_tiny {
                 <title>{ view.label.to_string() }</title>
+                if indent > 0.0 {
+                    <text class="who" x={px((indent - width) / 2.0 + 2.0)}>
+                        { words::client(view) }
+                    </text>
+                }
             } else {
                 <text class="who" y={px(2.0 - line)}>
                     { words::shortened(&words::client(view), 12) }
@@ -109,15 +124,19 @@ fn card(view: &ClientView, area: Area, writes: &[WriteView]) -> Html {
                 if view.requests > 1 {
                     <text>{ words::requests(view.requests) }</text>
                 } else {
-                    { request(&view.label, color_of(&view.label, writes), width - 8.0, font) }
+                    { request(&view.label, color_of(&view.label, palette), width - 8.0, font) }
                 }
             }
             <g {class}>
-                <path d={reply_path} />
+                if indent == 0.0 {
+                    <path d={reply_path} />
+                }
                 if let Reply::Read(Some(value)) = &view.reply {
-                    { pill(&short_value(&value.text), value.color, (0.0, reply_y), FONT_MIN) }
+                    { pill(&short_value(&value.text), value.color, (indent / 2.0, reply_y), VALUE_FONT) }
+                } else if let Some(value) = waiting_value {
+                    { pill(&short_value(value), color_of(&view.label, palette), (0.0, reply_y), VALUE_FONT) }
                 } else {
-                    <text y={px(reply_y)}>{ words::reply(&view.reply) }</text>
+                    <text x={px(indent / 2.0)} y={px(reply_y)}>{ words::reply(&view.reply) }</text>
                 }
             </g>
             <rect class="edge" x={left} y={top} width={px(width)} height={px(height)} rx="8" />
@@ -134,7 +153,7 @@ fn request(label: &Label, color: Option<Color>, width: f64, font: f64) -> Html {
     let Label::Put { key, value } = label else {
         return html! { <text>{ fitted(&halves(label).concat(), width) }</text> };
     };
-    let (value, size) = (short_value(value), FONT_MIN);
+    let (value, size) = (short_value(value), VALUE_FONT);
     let value_width = pill_width(&value, size);
     let key = format!("{}=", fitted(key, width - value_width - font));
     let edge = (ems(&key) * font - value_width) / 2.0;

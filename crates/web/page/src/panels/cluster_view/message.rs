@@ -2,7 +2,7 @@
 //! While a story stands still, its other messages in flight are arrows too.
 
 use phrase::Text;
-use sim_view::{Endpoint, Label, MessageCard, MessageView, WriteView};
+use sim_view::{Endpoint, Label, MessageCard, MessageView, Palette};
 use yew::prelude::*;
 
 use crate::actions::Actions;
@@ -15,7 +15,7 @@ use crate::panels::tile::short_value;
 use crate::words::{self, EngineText};
 
 use super::acts::Placed;
-use super::clients::pill;
+use super::clients::{VALUE_FONT, pill};
 use super::geometry::{Extent, Line, Point, px};
 use super::ring::Ring;
 
@@ -52,6 +52,7 @@ pub(super) fn in_flight(
     ring: &Ring,
     flights: &[MessageCard],
     selected: Option<&MessageCard>,
+    palette: &Palette,
 ) -> Html {
     let ends = |card: &MessageCard| (card.hop.from, card.hop.to);
     let draw = |card: &MessageCard| {
@@ -62,7 +63,7 @@ pub(super) fn in_flight(
         let at = line.from.towards(line.to, 0.72);
         let value = match &card.command {
             Some(label @ Label::Put { value, .. }) => {
-                Some(pill(&short_value(value), Some(label.color()), (at.x, at.y), 13.0))
+                Some(pill(&short_value(value), Some(palette.of(label)), (at.x, at.y), VALUE_FONT))
             }
             Some(Label::Other(_)) | None => None,
         };
@@ -83,7 +84,7 @@ pub(super) fn card(
     engine: &EngineText,
     ring: &Ring,
     (card, flight): (&MessageCard, Option<&MessageView>),
-    writes: &[WriteView],
+    palette: &Palette,
 ) -> Html {
     let way = [card.hop.from, card.hop.to].map(words::party).join(" → ");
     html! {
@@ -95,7 +96,7 @@ pub(super) fn card(
         >
             <p aria-live="polite">
                 <b>{ card.headline.html() }</b>
-                { fields(engine, card, writes) }
+                { fields(engine, card, palette) }
             </p>
             if flight.is_none() {
                 <cite>

@@ -20,7 +20,9 @@ mod seats;
 use std::rc::Rc;
 
 use ordered::Set;
-use sim_view::{Annotations, Client, MessageCard, MessageView, Node, NodeView, Staging, Tally};
+use sim_view::{
+    Annotations, Client, ClientView, MessageCard, MessageView, Node, NodeView, Staging, Tally,
+};
 use web_sys::Element;
 use yew::prelude::*;
 
@@ -90,9 +92,14 @@ pub(crate) fn ClusterDiagram(props: &Props) -> Html {
     let staging = if let Purpose::Story(staging) = purpose { Some(&**staging) } else { None };
     let has = |part: &str| staging.is_none_or(|it| !it.hide.iter().any(|hidden| hidden == part));
     let controls = if let Purpose::Work(controls) = purpose { Some(&**controls) } else { None };
-    let Annotations { clients, tallies, .. } = &*scene.annotations;
+    let Annotations { clients, tallies, palette, .. } = &*scene.annotations;
     let has_labels = *purpose == Purpose::Welcome { has_labels: true };
     let notes = staging.map(|it| notes::of(scene, &it.focus)).unwrap_or_default();
+    let has_client_bar = controls.is_some() && !actions.page().is_embedded;
+    // Beside the list of steps, the reply to an earlier step would look like the open step's.
+    let is_seen = |one: &&ClientView| {
+        one.client != Client::Console || has("client") && !(has_client_bar && one.is_past)
+    };
     let wanted = Wanted {
         notes: notes.iter().map(|(node, _)| *node).collect(),
         sides: if scene.groups.len() > 1 && has("forecast") {
@@ -100,12 +107,8 @@ pub(crate) fn ClusterDiagram(props: &Props) -> Html {
         } else {
             Vec::new()
         },
-        has_client_bar: controls.is_some() && !actions.page().is_embedded,
-        clients: clients
-            .iter()
-            .filter(|one| one.client != Client::Console || has("client"))
-            .map(|one| (one.client, one.node))
-            .collect(),
+        has_client_bar,
+        clients: clients.iter().filter(is_seen).map(|one| (one.client, one.node)).collect(),
         // Welcome's labels take the place of the votes.
         tallies: tallies
             .iter()
@@ -147,11 +150,11 @@ pub(crate) fn ClusterDiagram(props: &Props) -> Html {
                     { partition::draw(&ring, scene) }
                     <Links ring={ring.clone()} groups={scene.groups.clone()} />
                     { links::lossy(&ring, &scene.annotations.lossy) }
-                    { clients::cards(&ring, &scene.annotations, &scene.writes) }
+                    { clients::cards(&ring, &scene.annotations) }
                     { clients::tallies(&ring, &scene.annotations, part) }
                     { notes::draw(&ring, &notes) }
                     if staging.is_some() {
-                        { message::in_flight(&ring, &scene.annotations.flights, card.map(|card| &**card)) }
+                        { message::in_flight(&ring, &scene.annotations.flights, card.map(|card| &**card), palette) }
                     }
                     if let Some(card) = card {
                         { message::arrow(&ring, card, flight.is_some()) }
@@ -193,7 +196,7 @@ pub(crate) fn ClusterDiagram(props: &Props) -> Html {
                 { acts::tip(&actions, &ring, *node, command) }
             }
             if let Some(card) = card {
-                { message::card(&actions, engine, &ring, (card, flight), &scene.writes) }
+                { message::card(&actions, engine, &ring, (card, flight), palette) }
             }
         </section>
     }

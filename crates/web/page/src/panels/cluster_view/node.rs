@@ -11,7 +11,7 @@ use crate::panels::glyph::role_path;
 use crate::panels::tile::{ems, short_value, tint};
 use crate::words::{self, EngineText};
 
-use super::clients::{pill, pill_width};
+use super::clients::{VALUE_FONT, pill, pill_width};
 use super::geometry::{Point, px};
 use super::ring::Detail;
 
@@ -130,6 +130,8 @@ fn has_state(part: Part) -> bool {
 
 fn disc(props: &Props) -> Html {
     let Props { radius, standing, .. } = props;
+    // At the top of the picture, a badge moves down onto the rim.
+    let above = (-radius - 16.0).max(14.0 - props.place.y);
     html! {
         <>
             <circle class="halo" r={px(radius + 11.0)} />
@@ -145,10 +147,7 @@ fn disc(props: &Props) -> Html {
                 <circle class="body" r={px(*radius)} />
             }
             if standing.is_unsynced && *radius >= TINY {
-                <text
-                    class="no-fsync"
-                    y={px(if props.is_above { radius + 17.0 } else { -radius - 16.0 })}
-                >
+                <text class="no-fsync" y={px(if props.is_above { radius + 17.0 } else { above })}>
                     <title>{ words::play::NO_FSYNC_TITLE.spoken() }</title>
                     { words::play::NO_FSYNC.spoken() }
                 </text>
@@ -170,9 +169,9 @@ fn disc(props: &Props) -> Html {
 fn contents(props: &Props) -> Html {
     let Props { radius, standing: DiscState { node, name, part, key, value, .. }, .. } = props;
     if *radius < TINY {
-        return html! { <text class="name" y="0" font-size="10">{ node.0 }</text> };
+        return html! { <text class="name" y="0" font-size="12">{ node.0 }</text> };
     }
-    let font = (radius * 0.34).clamp(if *radius < 20.0 { 11.0 } else { 13.0 }, 22.0);
+    let font = (radius * 0.34).clamp(if *radius < 20.0 { 12.0 } else { 13.0 }, 22.0);
     let glyph = |size: f64, x: f64, y: f64| {
         html! {
             <path
@@ -195,11 +194,12 @@ fn contents(props: &Props) -> Html {
         if has_key { (radius * -0.44, radius * 0.42) } else { (radius * -0.34, radius * 0.3) };
     let text =
         value.as_ref().map_or_else(|| words::NOT_SET.to_string(), |value| short_value(&value.text));
-    // A long value first gets a smaller font, and then loses its end.
+    // A long value first gets a smaller font, down to the smallest, and then loses its end.
     let room = radius * 1.65;
-    let size = (room / pill_width(&text, 1.0)).clamp(9.0, (font * 0.92).max(font.min(13.0)));
+    let smallest = if value.is_some() { VALUE_FONT } else { 12.0 };
+    let size = (room / pill_width(&text, 1.0)).clamp(smallest, VALUE_FONT.max(font * 0.92));
     let mut forms = (1..=text.chars().count()).rev().map(|count| words::shortened(&text, count));
-    let text = forms.find(|form| pill_width(form, size) <= room + 6.0).unwrap_or_default();
+    let text = forms.find(|form| pill_width(form, size) <= 2.0 * radius + 10.0).unwrap_or_default();
     html! {
         <>
             { glyph(font * 0.34, -font * ems(name) / 2.0 - 1.0, top) }

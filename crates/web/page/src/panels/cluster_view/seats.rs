@@ -17,6 +17,8 @@ const CARD: Extent = Extent { width: 128.0, height: 66.0 };
 const SMALL_CARD: Extent = Extent { width: 102.0, height: 56.0 };
 /// A card that has room only for the reply.
 pub(super) const TINY_CARD: Extent = Extent { width: 78.0, height: 22.0 };
+/// A card below the client bar, with the client's name and the reply in one line.
+pub(super) const LINE_CARD: Extent = Extent { width: 148.0, height: 24.0 };
 /// The size of one vote.
 pub(super) const VOTE: Extent = Extent { width: 40.0, height: 20.0 };
 /// The room for "1 of 3 pre-votes".
@@ -85,9 +87,9 @@ impl Ring {
     }
 
     fn seat_client(&self, server: Option<Node>, hangs: bool) -> Area {
-        // The client bar already has the name and the request.
+        // The client bar already has the request.
         let size = if hangs {
-            TINY_CARD
+            LINE_CARD
         } else if self.is_small() {
             SMALL_CARD
         } else {

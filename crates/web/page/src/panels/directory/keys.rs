@@ -175,7 +175,7 @@ fn History(&HistoryProps { ref index, past, ref ask }: &HistoryProps) -> Html {
                         { lifelines::paging(&axis, past == Past::default(), &controls) }
                     </span>
                 </div>
-                { lifelines::draw(index, &axis, &controls) }
+                { lifelines::draw(index, &axis, &controls, &sim_view::Palette::default()) }
                 <>{ lifelines::preview(index) }</>
                 { explained(&words::explain_keys(index.compacted, index.revision)) }
             </div>

@@ -5,7 +5,7 @@
 //! readers.
 
 use sim_view::{
-    ChangeView, CompactionEffect, KeyIndexView, Label, Lifeline, PagePick, WatchCursor,
+    ChangeView, CompactionEffect, KeyIndexView, Label, Lifeline, PagePick, Palette, WatchCursor,
 };
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
@@ -29,8 +29,14 @@ pub(crate) struct Controls {
     pub(crate) until: Callback<Option<i64>>,
 }
 
-pub(crate) fn draw(index: &KeyIndexView, axis: &Axis, controls: &Controls) -> Html {
-    let rows = index.rows.iter().map(|row| Key { controls, row, axis, at: index.at }.draw());
+pub(crate) fn draw(
+    index: &KeyIndexView,
+    axis: &Axis,
+    controls: &Controls,
+    palette: &Palette,
+) -> Html {
+    let rows =
+        index.rows.iter().map(|row| Key { controls, palette, row, axis, at: index.at }.draw());
     let covered = axis.covered(index.at) + usize::from(axis.has_older);
     // The column of the older revisions can have some on each side of the line.
     let has_line = index.at > 0 && (!axis.has_older || covered > 1);
@@ -57,7 +63,7 @@ pub(crate) fn draw(index: &KeyIndexView, axis: &Axis, controls: &Controls) -> Ht
                     }
                 </>
             </div>
-            { legend(index, axis) }
+            { legend(index, axis, palette) }
         </>
     }
 }
@@ -187,7 +193,7 @@ fn numbers(index: &KeyIndexView, axis: &Axis, cut: &Callback<Option<i64>>) -> Ht
     }
 }
 
-fn legend(index: &KeyIndexView, axis: &Axis) -> Html {
+fn legend(index: &KeyIndexView, axis: &Axis, palette: &Palette) -> Html {
     let entry = |class: &str, text: String| {
         html! {
             <span>
@@ -210,7 +216,7 @@ fn legend(index: &KeyIndexView, axis: &Axis) -> Html {
                 { entry("compacted", goes) }
             }
             if index.at > 0 {
-                { kept.map(|kept| entry(hue(kept.color()), stays)) }
+                { kept.map(|kept| entry(hue(palette.of(kept)), stays)) }
             }
             if has_tombstone {
                 { entry("tombstone", tombstone.to_string()) }
@@ -225,6 +231,7 @@ fn is_gone(change: &ChangeView) -> bool {
 
 struct Key<'a> {
     controls: &'a Controls,
+    palette: &'a Palette,
     row: &'a Lifeline,
     axis: &'a Axis,
     /// The revision of the line.
@@ -305,8 +312,11 @@ impl Key<'_> {
     fn change(&self, change: &ChangeView, name: Option<String>) -> Html {
         let revision = change.revision;
         let label = if change.is_tombstone { None } else { change.label.as_ref() };
-        let look =
-            if is_gone(change) { Some("compacted") } else { label.map(|it| hue(it.color())) };
+        let look = if is_gone(change) {
+            Some("compacted")
+        } else {
+            label.map(|it| hue(self.palette.of(it)))
+        };
         let value = match label {
             Some(Label::Put { value, .. }) => short_value(value),
             Some(Label::Other(command)) => command.clone(),

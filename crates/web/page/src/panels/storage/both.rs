@@ -86,6 +86,7 @@ async fn picture(
             writes: Rc::new(writes),
             commit: Some(server.summary.commit),
             is_armed: annotations.armed.contains(&server.node),
+            palette: annotations.palette,
             ..Picture::apart(
                 Rc::new(storage),
                 server.node,

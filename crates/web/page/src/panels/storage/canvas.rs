@@ -9,7 +9,7 @@ use crate::model::engine::Consensus;
 use crate::model::inspected::{Detail, Panel};
 use crate::model::view_model::Part;
 use crate::panels::text::{ToHtml as _, within};
-use crate::panels::tile::ems;
+use crate::panels::tile::{ems, hue};
 use crate::words::inside::{self as words, Unit};
 use crate::words::{EngineText, disk};
 
@@ -17,6 +17,8 @@ use super::{Props, Setting, buttons, opener};
 
 /// The font size of a caption, in pixels.
 pub(super) const SMALL: f64 = 13.0;
+/// The font size of a value among many.
+pub(super) const CROWDED: f64 = 14.0;
 /// The font size of a value that has room.
 pub(super) const LARGE: f64 = 16.0;
 
@@ -158,6 +160,11 @@ impl<'a> Canvas<'a> {
             followed.map(|write| write.request.to_string()).or_else(|| label.map(Label::to_string));
         let is_lit = id.is_some() && id == self.lit;
         (id, is_lit.then_some("lit"))
+    }
+
+    /// Returns the class of a command's color.
+    pub(super) fn hue(&self, label: &Label) -> &'static str {
+        hue(self.props.palette.of(label))
     }
 
     pub(super) fn is_raft(&self) -> bool {

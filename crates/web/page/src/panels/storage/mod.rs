@@ -4,8 +4,8 @@
 //! are drawn, and how many columns each gets. In the workbench, the boxes have buttons, and a click on a title or a
 //! tile [opens](opened) its box.
 //!
-//! The overview and its opened boxes read one `StorageView`, so they agree at every stage. A tile's color is a function
-//! of its value, so a reload does not change it.
+//! The overview and its opened boxes read one `StorageView`, so they agree at every stage. A tile has its value's color
+//! in the run's `Palette`, so a reload does not change it.
 
 #![expect(clippy::ignored_unit_patterns, reason = "`html!` generates one for each dynamic tag")]
 
@@ -31,7 +31,7 @@ mod wal;
 use std::rc::Rc;
 
 use phrase::Text;
-use sim_view::{Mark, Node, Place, StateView, StorageView, WriteView};
+use sim_view::{Mark, Node, Palette, Place, StateView, StorageView, WriteView};
 use web_protocol::StorageStatus;
 use yew::prelude::*;
 
@@ -54,6 +54,7 @@ pub(crate) struct Props {
     view: Rc<StorageView>,
     /// The followed writes.
     writes: Rc<Vec<WriteView>>,
+    palette: Palette,
     node: Node,
     part: Part,
     /// The commit index of the running server, or of its last process. A load changes it too often to show.
@@ -94,6 +95,7 @@ impl Props {
             part: Part::of(server),
             commit: scene.clients.loads.is_empty().then_some(server.commit),
             writes: scene.writes.clone(),
+            palette: scene.annotations.palette.clone(),
             setting: match (layout, &scene.crash_test) {
                 (Layout::Workbench, None) => Setting::Workbench,
                 (Layout::Workbench, Some(_)) => Setting::CrashTest,
@@ -113,6 +115,7 @@ impl Props {
         Props {
             view,
             writes: Rc::default(),
+            palette: Palette::default(),
             node,
             part,
             commit: None,

@@ -8,7 +8,7 @@ use yew::prelude::*;
 
 use crate::model::page_tree::{Cell, fold, is_copied, parent};
 use crate::panels::text::ToHtml as _;
-use crate::panels::tile::{code, hue};
+use crate::panels::tile::code;
 use crate::words::disk as words;
 use crate::words::inside::Unit;
 
@@ -202,7 +202,7 @@ impl Drawing<'_> {
             let (x, width) = (row.position * fill / page.rows, (fill / page.rows).max(6));
             html! {
                 <rect
-                    class={classes!("slice", hue(row.label.color()), lit)}
+                    class={classes!("slice", self.canvas.hue(&row.label), lit)}
                     x={x.min(100 - width).to_string()}
                     width={width.to_string()}
                     height="10"

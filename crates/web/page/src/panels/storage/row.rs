@@ -7,11 +7,11 @@ use crate::model::inspected::Detail;
 use crate::model::sentence::Reference;
 use crate::model::strip::{COLUMNS, Spans, Width, before_marker, foldings};
 use crate::panels::text::within;
-use crate::panels::tile::{code, code_ems, halves, hue, name_of};
+use crate::panels::tile::{code, code_ems, halves, name_of};
 use crate::words::inside::{self as words, Unit};
 
 use super::Setting;
-use super::canvas::{Canvas, LARGE, SMALL};
+use super::canvas::{CROWDED, Canvas, LARGE};
 use super::cells::{self, Cell, INSET, Marker, caption_width};
 use super::sequence::{Around, Item, Sequence};
 
@@ -100,7 +100,7 @@ impl Row<'_> {
     /// A story is read from further away, so its labels do not shrink.
     fn smallest_font(&self) -> f64 {
         let is_story = matches!(self.canvas.props.setting, Setting::Guided | Setting::Paired);
-        if is_story && !self.canvas.size.is_tight() { LARGE } else { SMALL }
+        if is_story && !self.canvas.size.is_tight() { LARGE } else { CROWDED }
     }
 
     /// Returns the first plan that fits: with thin cells, with large labels, and then with fewer and fewer labels.
@@ -231,7 +231,7 @@ impl Row<'_> {
         let class = classes!(
             "tile",
             lit,
-            tile.label.as_ref().map_or("run", |label| hue(label.color())),
+            tile.label.as_ref().map_or("run", |label| self.canvas.hue(label)),
             state(tile.state),
             self.is_flat.then_some("flat"),
             is_thin.then_some("thin"),

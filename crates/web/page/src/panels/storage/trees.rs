@@ -9,7 +9,7 @@ use yew::prelude::*;
 use crate::model::inspected::{Detail, Panel};
 use crate::model::storage::{Branch, lines, newest_znodes};
 use crate::panels::text::ToHtml as _;
-use crate::panels::tile::{code, hue, name_of, short_key, short_value};
+use crate::panels::tile::{code, name_of, short_key, short_value};
 use crate::words::disk;
 use crate::words::inside::{self as words, Unit};
 
@@ -64,7 +64,7 @@ fn line(canvas: &Canvas<'_>, Branch { node, name, .. }: &Branch<'_>) -> Html {
     let value = if let Label::Put { value, .. } = label { value.as_str() } else { "" };
     let (write, lit) = canvas.write_id(Unit::Nodes, *zxid, Some(label));
     let arrives = canvas.is_at(Stage::Load) || canvas.view.transfer == Some(Transfer::Apply(*zxid));
-    let class = classes!("tile", "flat", hue(label.color()), lit, arrives.then_some("arrives"));
+    let class = classes!("tile", "flat", canvas.hue(label), lit, arrives.then_some("arrives"));
     let key = Some((*position, label.key().map(str::to_owned)));
     let onclick = canvas.opening(Detail { key, ..Detail::of(Panel::Keys) });
     html! {

@@ -11,7 +11,7 @@ use crate::model::inspected::{Detail, Panel};
 use crate::model::strip::Width;
 use crate::model::view_model::Part;
 use crate::panels::text::{ToHtml as _, within};
-use crate::panels::tile::{code, code_ems, halves, hue};
+use crate::panels::tile::{code, code_ems, halves};
 use crate::words::{disk, inside as words};
 
 use super::canvas::{Canvas, Heading, LARGE, nothing};
@@ -168,7 +168,7 @@ fn damaged_end(canvas: &Canvas<'_>) -> Option<Cell> {
     let onclick = canvas.opening(Detail { entry: Some(tile.last), ..Detail::of(Panel::Wal) });
     let contents = html! {
         <@{canvas.tag()}
-            class={classes!("tile", look, label.map(|label| hue(label.color())))}
+            class={classes!("tile", look, label.map(|label| canvas.hue(label)))}
             {onclick}
         >
             <i>{ caption.html() }</i>

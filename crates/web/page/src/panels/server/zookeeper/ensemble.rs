@@ -89,6 +89,7 @@ fn row(cells: &[(Tone, Phrase)], pointed: Option<usize>, written: &[Option<&Writ
         html! {
             <td
                 class={classes[usize::from(pointed == Some(at) && !text.is_empty())]}
+                data-name={(at == 0).then(|| text.to_string())}
                 title={write.map(|write| write.label.to_string())}
             >
                 { text.to_string() }

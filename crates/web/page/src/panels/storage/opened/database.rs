@@ -12,7 +12,7 @@ use crate::panels::storage::database::{alarm, detail, problem};
 use crate::panels::storage::page_tree::Drawing;
 use crate::panels::storage::{buttons, look, page_file};
 use crate::panels::text::{ToHtml as _, counted};
-use crate::panels::tile::{code, hue};
+use crate::panels::tile::code;
 use crate::words::{disk, inside};
 
 use super::{DATABASE, piece};
@@ -112,7 +112,7 @@ fn page(
         };
         html! {
             <button
-                class={classes!("tile", "flat", hue(row.label.color()), is_flipped.then_some("partial corrupt"))}
+                class={classes!("tile", "flat", canvas.hue(&row.label), is_flipped.then_some("partial corrupt"))}
                 aria-pressed={(inspected.page == Some(pick)).to_string()}
                 onclick={canvas.opening(detail(pick))}
             >

@@ -10,7 +10,6 @@ use yew::prelude::*;
 use crate::panels::size::pointed_part;
 use crate::panels::storage::canvas::Canvas;
 use crate::panels::storage::{look, record_at, row, snapshots, wal};
-use crate::panels::tile::hue;
 use crate::words::disk as words;
 
 /// The width of the longest bar in SVG units.
@@ -202,7 +201,7 @@ fn slices(canvas: &Canvas<'_>, file: &LogFile, places: &[(u64, u64)]) -> Html {
             canvas.write_id(canvas.log_unit(), record.index.unwrap_or(0), record.label.as_ref());
         let class = classes!(
             "slice",
-            record.label.as_ref().map(|label| hue(label.color())),
+            record.label.as_ref().map(|label| canvas.hue(label)),
             row::state(record.state),
             lit
         );

@@ -55,7 +55,7 @@ pub(super) fn draw(
         // The worker sends the keys only after this box has asked for them.
         None => Html::default(),
         Some(index) if index.rows.is_empty() => nothing(words::NO_KEYS),
-        Some(index) => lifelines::draw(index, &axis, &controls),
+        Some(index) => lifelines::draw(index, &axis, &controls, &canvas.props.palette),
     };
     html! {
         <>

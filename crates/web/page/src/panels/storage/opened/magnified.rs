@@ -7,7 +7,7 @@ use crate::model::sentence::Reference;
 use crate::panels::storage::canvas::Canvas;
 use crate::panels::storage::{record_at, row};
 use crate::panels::text::{ToHtml as _, within};
-use crate::panels::tile::{code, hue};
+use crate::panels::tile::code;
 use crate::words::{disk, inside};
 
 use super::files::{self, WIDTH};
@@ -47,7 +47,7 @@ impl<'a> Selected<'a> {
         let room = (2..8)
             .take_while(|cells| f64::from(*cells) * RECORD_EMS <= canvas.size.opened_ems())
             .count()
-            .max(1);
+            .max(2);
         let first = self.at.saturating_sub(room / 2).min(nearby.len().saturating_sub(room));
         let shown = &nearby[first..nearby.len().min(first + room)];
         let is_at_end =
@@ -136,7 +136,7 @@ impl<'a> Selected<'a> {
             .label
             .as_ref()
             .filter(|_| record.index.is_some())
-            .map_or("run", |label| hue(label.color()));
+            .map_or("run", |label| self.canvas.hue(label));
         let is_selected = record.offset == self.opened.row.piece.offset;
         html! {
             <button

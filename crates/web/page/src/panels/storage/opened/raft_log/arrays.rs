@@ -2,7 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use sim_view::{EntryState, Ents, MemoryLog, RaftView, Slot, StorageMethod};
+use sim_view::{EntryState, Ents, MemoryLog, Palette, RaftView, Slot, StorageMethod};
 use yew::prelude::*;
 
 use crate::actions::Actions;
@@ -20,7 +20,7 @@ use crate::words::raft_log::{self as text, Fate};
 use crate::words::{self, inside};
 
 /// The least width of a column in pixels, in the workbench and in a story.
-const COLUMN_WIDTH: [f64; 2] = [66.0, 100.0];
+const COLUMN_WIDTH: [f64; 2] = [72.0, 100.0];
 
 type Column = RangeInclusive<u64>;
 
@@ -28,13 +28,14 @@ pub(super) struct Arrays<'a> {
     actions: &'a Actions,
     log: &'a MemoryLog,
     raft: &'a RaftView,
+    palette: &'a Palette,
     selected: Option<u64>,
     columns: Vec<Column>,
 }
 
 impl<'a> Arrays<'a> {
     pub(super) fn new(
-        canvas: &Canvas<'_>,
+        canvas: &Canvas<'a>,
         actions: &'a Actions,
         (log, raft): (&'a MemoryLog, &'a RaftView),
         selected: Option<u64>,
@@ -42,7 +43,8 @@ impl<'a> Arrays<'a> {
     ) -> Arrays<'a> {
         let least = COLUMN_WIDTH[usize::from(canvas.props.setting == Setting::Guided)];
         let room = (1..=12).take_while(|count| f64::from(*count) * least <= width).count();
-        Arrays { actions, log, raft, selected, columns: columns(raft, selected, room) }
+        let palette = &canvas.props.palette;
+        Arrays { actions, log, raft, palette, selected, columns: columns(raft, selected, room) }
     }
 
     pub(super) fn draw(&self) -> Html {
@@ -137,7 +139,7 @@ impl<'a> Arrays<'a> {
             _ => None,
         };
         let (color, inside) = match ents.entry(first).filter(|_| first == last) {
-            Some(slot) => entry(slot),
+            Some(slot) => entry(slot, self.palette),
             None if first == ents.sentinel.0 => {
                 ("sentinel", lines(first, inside::SENTINEL.html(), ents.sentinel.1))
             }
@@ -222,8 +224,8 @@ fn title(name: &str, ents: &Ents) -> Html {
 }
 
 /// Returns the color and the text of an entry's cell.
-pub(super) fn entry(slot: &Slot) -> (&'static str, Html) {
-    let (color, content) = contents(&slot.content);
+pub(super) fn entry(slot: &Slot, palette: &Palette) -> (&'static str, Html) {
+    let (color, content) = contents(&slot.content, palette);
     (color, lines(slot.index, content, slot.term))
 }
 
