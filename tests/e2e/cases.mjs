@@ -35,6 +35,9 @@ import { moments } from "./moments.mjs";
 import { sharing } from "./sharing.mjs";
 import { overTime } from "./over-time.mjs";
 import { panels } from "./panels.mjs";
+import { phoneLessons } from "./phone-lessons.mjs";
+import { textSizes } from "./text-sizes.mjs";
+import { calm } from "./calm.mjs";
 import { pictures } from "./pictures.mjs";
 import { play } from "./play.mjs";
 import { sources } from "./sources.mjs";
@@ -53,6 +56,7 @@ import { randomUsers } from "./random-user.mjs";
 // The longest come first, so that no worker is idle at the end.
 const GROUPS = {
   browsers, tutorial, stories, randomUsers, arrival, usersWork, editor, course, tryIt, exercises, play, disk, crashTest,
+  phoneLessons, textSizes, calm,
   looks, languages, layouts, manual, sources, live, requests, moments, pictures, panels, storage, workbench, sharing,
   steps, whatIf, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs,
   overTime, twoLists, large, building, session,

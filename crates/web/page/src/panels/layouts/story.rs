@@ -355,10 +355,12 @@ fn Effects(props: &EffectsProps) -> Html {
         }
     });
     use_effect_with(props.shown.clone(), move |(story, _)| {
+        let mut in_view = None;
         if story.has_arrived() {
             sentence::flash(story.step);
-            browser::reveal(".worlds .pointed");
+            in_view = crate::actions::in_view::InView::keep();
         }
+        move || drop(in_view)
     });
     Html::default()
 }

@@ -40,7 +40,8 @@ pub(super) struct Props {
 pub(super) fn LaneRow(props: &Props) -> Html {
     use_language();
     let actions = use_actions();
-    let is_unfolded = use_state(|| false);
+    // A lesson's task names a setting.
+    let is_unfolded = use_state(|| actions.page().story.trial.is_some());
     let Props { lane, ref chart, .. } = *props;
     let (name, note) = words::lane(lane);
     let (large, small) = value(lane, chart, props.pointed_ns);
