@@ -80,7 +80,7 @@ pub(crate) struct Page {
     pub(crate) dismissed: Set<Reminder>,
     /// The list entry of the saved cluster that was opened last.
     pub(crate) entry: Option<web_protocol::Entry>,
-    /// How the session opened. Cleared when the user dismisses the notice.
+    /// How the session opened. Cleared when the user dismisses the notice, or acts again.
     pub(crate) opening: Option<Opening>,
     /// The worker's warning about the open run, until the user dismisses it.
     pub(crate) notice: Option<Phrase>,
@@ -252,8 +252,7 @@ impl Page {
             PageEvent::OpenDetail(detail) => self.inspected.open(detail),
             PageEvent::ShowAs(form) => self.inspected.form = form,
             PageEvent::PickByte(offset) => self.inspected.byte = Some(offset),
-            PageEvent::PickEntry(index) => self.pick(|it| it.entry = Some(index)),
-            PageEvent::PickStep(step) => self.pick(|it| it.step = step),
+            PageEvent::PickEntry(index) => self.inspected.entry = Some(index),
             PageEvent::Acted => {
                 // An opened log follows the task's records.
                 (self.inspected.record, self.inspected.entry) = (None, None);
@@ -377,14 +376,6 @@ impl Page {
         self.inspected = inspected;
     }
 
-    /// Selects a row, and stops the list from following new rows.
-    fn pick(&mut self, choose: impl FnOnce(&mut Inspected)) {
-        self.inspect(|inspected, depth| {
-            choose(inspected);
-            inspected.hold(depth);
-        });
-    }
-
     /// Finds the last marker before the current event.
     pub(crate) fn mark_before(&self) -> Option<u64> {
         let event = self.scene.as_ref()?.event;
@@ -497,8 +488,9 @@ impl Page {
         }
     }
 
-    /// Dismisses the notice that the session was restored.
+    /// Dismisses the last error, and the notice that the session was restored.
     fn acted(&mut self) {
+        self.refusal = None;
         self.opening.take_if(|opening| {
             matches!(opening, Opening::Recovered(recovery) if recovery.damaged.is_empty())
         });
@@ -506,7 +498,6 @@ impl Page {
 
     fn asked(&mut self, line: &str) {
         self.acted();
-        self.refusal = None;
         self.console_mut().asked(line);
     }
 

@@ -23,6 +23,8 @@ pub(crate) struct Engine {
     pub(crate) small_files: &'static str,
     /// The settings that give it the files of a real server instead.
     pub(crate) real_files: &'static str,
+    /// The settings that *Change a setting* offers first.
+    pub(crate) main_settings: [&'static str; 6],
     pub(crate) consensus: Consensus,
 }
 
@@ -51,12 +53,12 @@ pub(crate) static ENGINES: [Engine; 3] = [
             Panel::Messages,
             Panel::Raft,
             Panel::Loop,
-            Panel::Recovery,
         ],
         log_folder: "member/wal",
         new_cluster: " throughput=100MB/s",
         small_files: " segment=32KiB max-wals=2 max-snapshots=2",
         real_files: "",
+        main_settings: ["nodes", "latency", "sync", "snapshot-count", "auto-compaction", "quota"],
         consensus: Consensus::Raft,
     },
     Engine {
@@ -68,12 +70,19 @@ pub(crate) static ENGINES: [Engine; 3] = [
             Panel::Database,
             Panel::Sessions,
             Panel::Messages,
-            Panel::Recovery,
         ],
         log_folder: "version-2",
         new_cluster: " throughput=100MB/s",
         small_files: "",
         real_files: " preAllocSize=64MiB",
+        main_settings: [
+            "latency",
+            "sync",
+            "snapCount",
+            "preAllocSize",
+            "autopurge.purgeInterval",
+            "autopurge.snapRetainCount",
+        ],
         consensus: Consensus::Standalone,
     },
     Engine {
@@ -86,13 +95,20 @@ pub(crate) static ENGINES: [Engine; 3] = [
             Panel::Database,
             Panel::Sessions,
             Panel::Messages,
-            Panel::Recovery,
             Panel::Leader,
         ],
         log_folder: "version-2",
         new_cluster: " throughput=100MB/s",
         small_files: "",
         real_files: " preAllocSize=64MiB",
+        main_settings: [
+            "nodes",
+            "latency",
+            "sync",
+            "tickTime",
+            "snapCount",
+            "autopurge.purgeInterval",
+        ],
         consensus: Consensus::Zab,
     },
 ];
@@ -126,10 +142,16 @@ impl Engine {
         ENGINES.iter().find(is_it).unwrap_or(&ENGINES[0])
     }
 
-    /// Finds a panel by its name in a link or a story. Without a Raft log, the log files have the entries.
+    /// Finds a panel by its name in a link or a story.
     pub(crate) fn panel_named(&self, id: &str) -> Option<Panel> {
         let found = self.inside.iter().copied().find(|panel| panel.id() == id);
-        found.or((id == Panel::Raft.id()).then_some(Panel::Wal))
+        found.or(match id {
+            // Without a Raft log, the log files have the entries.
+            "raft" => Some(Panel::Wal),
+            // Earlier releases had a list of a startup's steps, which Storage now shows as stages.
+            "recovery" => Some(Panel::Storage),
+            _ => None,
+        })
     }
 
     /// Returns the box of the snapshot files. They take the place of a database that the engine does not have.
@@ -153,6 +175,15 @@ mod tests {
         let mut rows: Vec<&str> = ENGINES.iter().map(|engine| engine.name).collect();
         rows.dedup();
         assert_eq!(rows, known);
+    }
+
+    #[test]
+    fn the_main_settings_are_settings_of_their_engine() {
+        for row in &ENGINES {
+            let engine = sim::engine::ENGINES.iter().find(|engine| engine.name == row.name);
+            let keys = engine.expect("the simulator has it").keys;
+            assert!(row.main_settings.iter().all(|key| keys.contains(key)), "{row:?}");
+        }
     }
 
     #[test]

@@ -47,7 +47,7 @@ impl Tab {
         let hidden = Window { first: 0, rows: 0 };
         let node = Some(node);
         let query =
-            Query { node, has_storage: true, keys: hidden, steps: hidden, ..Query::default() };
+            Query { node, has_storage: true, keys: hidden, ..Query::default() };
         let selection =
             Selection { query, has_stages: true, is_by_hand: true, ..Selection::default() };
         self.command(Command::Select(selection));
