@@ -31,7 +31,7 @@ use std::rc::Rc;
 
 use phrase::Say as _;
 use sim_view::{Node, Offer, Task, TaskOptions};
-use wasm_bindgen::JsValue;
+use wasm_bindgen::{JsCast as _, JsValue};
 use yew::prelude::*;
 
 use crate::bridge::{Bridge, ReplyFuture};
@@ -43,7 +43,6 @@ use web_protocol::{Answer, Command, Refusal, Request, RequestId};
 
 use reader::Reader;
 use searcher::Searcher;
-use sessions::SESSION_FILE;
 use table::Action;
 
 /// The handle that every component gets from the context. It never changes.
@@ -296,7 +295,8 @@ impl Actions {
         let actions = self.clone();
         wasm_bindgen_futures::spawn_local(async move {
             let saved = coming.await.map_err(|refusal| refusal.say()).and_then(|file| {
-                browser::save(SESSION_FILE, &file).map_err(|error| format!("{error:?}").into())
+                let name = words::cluster_file(&file.unchecked_ref::<web_sys::File>().name());
+                browser::save(&name, &file).map_err(|error| format!("{error:?}").into())
             });
             match saved {
                 Ok(()) => {

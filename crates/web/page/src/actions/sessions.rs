@@ -9,9 +9,6 @@ use web_protocol::{Answer, Request, SessionAct, SessionId};
 
 use super::{Actions, browser};
 
-/// The download name of a saved session. Opening a session does not depend on its name.
-pub(crate) const SESSION_FILE: &str = "session.quorarium";
-
 /// Opens or refreshes the sessions dialog.
 pub(crate) fn show(actions: &Actions) {
     carry_out(actions, false, Request::Sessions);

@@ -1,10 +1,11 @@
 //! UI text for the Share dialog, and its output formats: Markdown, issue text, an iframe and a picture's name.
 
 use phrase::{Text, text};
-use sim_view::Condition;
+use sim_view::{Condition, one_line};
 
 use crate::model::card::SharedRun;
 use crate::model::invariants::firsts;
+use crate::model::page::Theme;
 
 use super::quantity::{count, time};
 use super::{EngineText, NAME, sentences};
@@ -132,18 +133,21 @@ impl RunReport {
 }
 
 /// Names the file of a picture: `lost-leader-2-3-s.png`. The time tells the pictures of one run apart.
-///
-/// The name has only letters, digits and hyphens, so it needs no escaping in a path, a shell or Markdown.
 pub(crate) fn picture_file(RunReport { title, at, .. }: &RunReport) -> String {
-    let mut name = String::new();
-    for one in title.chars().take(FILE_TITLE_MAX).chain([' ']).chain(at.chars()) {
-        if one.is_alphanumeric() {
-            name.push(one.to_ascii_lowercase());
-        } else if !name.is_empty() && !name.ends_with('-') {
-            name.push('-');
-        }
-    }
-    name + ".png"
+    format!("{}.png", file_stem(&format!("{} {at}", one_line(title, FILE_TITLE_MAX))))
+}
+
+/// Names the file of a cluster. Opening it does not depend on that name.
+pub(crate) fn cluster_file(name: &str) -> String {
+    let stem = file_stem(&one_line(name, FILE_TITLE_MAX));
+    format!("{}.quorarium", if stem.is_empty() { "session" } else { &stem })
+}
+
+/// Keeps only letters and digits, with hyphens between words, so a name needs no escaping in a path, a shell or Markdown.
+fn file_stem(text: &str) -> String {
+    let text = text.to_ascii_lowercase();
+    let words = text.split(|one: char| !one.is_alphanumeric()).filter(|word| !word.is_empty());
+    words.collect::<Vec<_>>().join("-")
 }
 
 /// Writes the picture and its link in Markdown: `[![Lost leader, 2.3 s](lost-leader-2-3-s.png)](https://…)`.
@@ -166,21 +170,28 @@ fn in_brackets(address: &str) -> String {
 }
 
 /// Formats the run as an `<iframe>`. Without `allow`, Chromium blocks the copy buttons in a frame of another origin.
-pub(crate) fn frame(RunReport { title, .. }: &RunReport, address: &str) -> String {
+pub(crate) fn frame(
+    RunReport { title, .. }: &RunReport,
+    address: &str,
+    language: &str,
+    theme: Theme,
+) -> String {
     let code = |sign| format!("&#{};", u32::from(sign));
     let html = |text: &str| escaped(text, "&<>\"'", code);
     format!(
         r#"<iframe src="{}" title="{}" width="100%" height="680" loading="lazy" allow="clipboard-write"></iframe>"#,
-        html(&embedded(address)),
+        html(&embedded(address, language, theme)),
         html(title)
     )
 }
 
-/// Adds `embed=1` to a run's URL.
-fn embedded(address: &str) -> String {
+/// Adds a frame's parameters to a run's URL. An article has one language, whatever its reader's browser prefers.
+fn embedded(address: &str, language: &str, theme: Theme) -> String {
     let (page, hash) = address.split_once('#').unwrap_or((address, ""));
     let sign = if page.contains('?') { '&' } else { '?' };
-    format!("{page}{sign}embed=1#{hash}")
+    let theme =
+        if theme == Theme::Auto { String::new() } else { format!("&theme={}", theme.name()) };
+    format!("{page}{sign}embed=1&lang={language}{theme}#{hash}")
 }
 
 fn escaped(text: &str, signs: &str, code: impl Fn(char) -> String) -> String {
@@ -225,8 +236,8 @@ mod tests {
             "[a\\](b) \\<i\\>\"c\", 2.3 s](https://lab.example/a%281%29/?x=1#s1=abc)"
         );
         assert_eq!(
-            frame(&odd, address),
-            "<iframe src=\"https://lab.example/a(1)/?x=1&#38;embed=1#s1=abc\" \
+            frame(&odd, address, "en", Theme::Dark),
+            "<iframe src=\"https://lab.example/a(1)/?x=1&#38;embed=1&#38;lang=en&#38;theme=dark#s1=abc\" \
              title=\"a](b) &#60;i&#62;&#34;c&#34;\" width=\"100%\" height=\"680\" loading=\"lazy\" \
              allow=\"clipboard-write\"></iframe>"
         );
@@ -250,6 +261,10 @@ mod tests {
         ] {
             assert_eq!(picture_file(&seen(title)), file);
         }
+        assert_eq!(
+            ["", "?", "My first/集群"].map(cluster_file),
+            ["session", "session", "my-first-集群"].map(|it| format!("{it}.quorarium"))
+        );
         assert!(picture_file(&seen(&"𠀀".repeat(200))).len() < 255);
     }
 

@@ -10,10 +10,10 @@ use web_sys::{Element, HtmlInputElement};
 use yew::prelude::*;
 
 use crate::actions::scenarios::fetch_text;
-use crate::actions::{Actions, browser, use_actions};
+use crate::actions::{Actions, browser, language, use_actions};
 use crate::model::address::Address;
 use crate::model::card::{Share, SharedRun};
-use crate::model::page::PageEvent;
+use crate::model::page::{PageEvent, Theme};
 use crate::panels::field::Field;
 use crate::panels::glyph::drawn;
 use crate::panels::text::{ToHtml as _, around, within};
@@ -91,12 +91,18 @@ impl Form {
         (Form::Frame, words::FRAME),
     ];
 
-    fn text(self, run: &RunReport, address: &str, scenario: Option<&str>) -> Option<String> {
+    fn text(
+        self,
+        run: &RunReport,
+        address: &str,
+        scenario: Option<&str>,
+        theme: Theme,
+    ) -> Option<String> {
         match self {
             Form::Link => Some(address.to_owned()),
             Form::Markdown => Some(words::linked_picture(run, address)),
             Form::Issue => scenario.map(|scenario| words::issue(run, address, scenario)),
-            Form::Frame => Some(words::frame(run, address)),
+            Form::Frame => Some(words::frame(run, address, &language::current(), theme)),
         }
     }
 }
@@ -122,6 +128,7 @@ fn Shared(props: &Props) -> Html {
         (use_state(|| Form::Link), use_state(|| Some(browser::address_of(&props.hash))));
     let link = use_state(|| (props.hash.to_string(), String::new()));
     let scenario = use_state(|| None::<Rc<str>>);
+    let theme = use_state(|| Theme::Auto);
     let (hash, title) = &*link;
     // The text comes from the link, so it has nothing that the link omits.
     use_effect_with((*form == Form::Issue).then(|| hash.clone()), {
@@ -135,7 +142,7 @@ fn Shared(props: &Props) -> Html {
     let title = if title.is_empty() { &props.report.title } else { title }.clone();
     let report = RunReport { title, ..props.report.clone() };
     let address = browser::address_of(hash);
-    let text = form.text(&report, &address, scenario.as_deref());
+    let text = form.text(&report, &address, scenario.as_deref(), *theme);
     let is_copied = props.copied == Some(true) && *copied == text;
     let copy = {
         let (actions, text) = (actions.clone(), text.clone());
@@ -189,12 +196,17 @@ fn Shared(props: &Props) -> Html {
             if is_link(&props.hash) {
                 { length(&address) }
             }
+            if *form == Form::Frame {
+                <div class="choices">
+                    <button onclick={let theme = theme.clone(); move |_| theme.set(theme.next())}>
+                        { words::theme(*theme).html() }
+                    </button>
+                </div>
+            }
             if *form == Form::Markdown {
                 { within("p", "", words::MARKDOWN_TEXT) }
             }
-            <Picture
-                file={words::picture_file(&report)}
-            />
+            <Picture file={words::picture_file(&report)} />
         </>
     }
 }

@@ -46,8 +46,7 @@ impl Tab {
     fn look_at(&mut self, node: Node) {
         let hidden = Window { first: 0, rows: 0 };
         let node = Some(node);
-        let query =
-            Query { node, has_storage: true, keys: hidden, ..Query::default() };
+        let query = Query { node, has_storage: true, keys: hidden, ..Query::default() };
         let selection =
             Selection { query, has_stages: true, is_by_hand: true, ..Selection::default() };
         self.command(Command::Select(selection));
