@@ -141,6 +141,7 @@ export const keeping = [
         const coming = page.waitForEvent("download");
         await (await session(visitor, "My first")).getByRole("button", { name: "Save" }).click();
         const file = await readFile(await (await coming).path());
+        same((await coming).suggestedFilename(), "my-first.quorarium", "the name of the file");
         await (await session(visitor, "My first")).getByRole("button", { name: "Delete" }).click();
         await page.getByText("Delete “My first”").waitFor();
         await page.getByRole("button", { name: "Keep it", exact: true }).click();

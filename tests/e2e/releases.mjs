@@ -111,6 +111,9 @@ const LINKS = [
 /** The commits with an edited run as a file and as a link. They have groups of lines, notes and edits. */
 const EDITS = ["df214dbc"];
 
+/** The commits with a named cluster that has a title, a note and a question, as a file and as a link. */
+const NOTES = ["6a5446d9"];
+
 /** The commits with a file that was saved while `put k old` was being edited to `put k new`. */
 const UNFINISHED_EDITS = ["a6aaf259"];
 
@@ -278,6 +281,32 @@ async function editsOpen({ address }, commit) {
   });
 }
 
+async function notesOpen({ address }, commit) {
+  const read = (name) => readFile(join(FOLDER, commit, name));
+  await inWindow(async (context) => {
+    const visitor = await Visitor.arrive(context, `${address}${await read("notes-link.txt")}`.trim());
+    const { page } = visitor;
+    const shows = (selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
+    const hasNotes = async () => {
+      await shows("h1", "A noted write");
+      await page.locator(".way button").first().click();
+      await shows("main:has(.server[aria-label=n3] [data-box=wal]) .say", "It is on this disk.");
+      await visitor.press("Next");
+      await shows("main:has(.over-time) .say", "Will it stay?");
+      await visitor.press("No");
+      await shows(".answers", "The answer is “Yes”");
+    };
+    await hasNotes();
+    const bytes = [...(await read("notes.bin"))];
+    await page.evaluate((bytes) => window.quorarium.load(new Blob([Uint8Array.from(bytes)])), bytes);
+    await visitor.choose("cluster", "Save a copy");
+    await page.keyboard.press("Escape");
+    await visitor.cluster("Kept 名字");
+    await visitor.press("Reader view");
+    await hasNotes();
+  });
+}
+
 async function unfinishedEditEnds({ address }, commit) {
   const bytes = [...(await readFile(join(FOLDER, commit, "unfinished-edit.bin")))];
   await inWindow(async (context) => {
@@ -433,6 +462,7 @@ async function allListed() {
   const tables = [SAMPLES, SAVED_FILES, ATTEMPTS, SCREENS, DETAILS, CORE_DISKS, WASM_TEST_DISKS];
   const listed = tables.flat().map(({ file }) => file);
   listed.push(...EDITS.map((commit) => `${commit}/edited-run.bin`));
+  listed.push(...NOTES.map((commit) => `${commit}/notes.bin`));
   listed.push(...UNFINISHED_EDITS.map((commit) => `${commit}/unfinished-edit.bin`));
   listed.push(...EDITED_OUTCOMES.map((commit) => `${commit}/edited-outcomes.bin`));
   listed.push(...CURVES.map((commit) => `${commit}/curves.bin`));
@@ -526,6 +556,10 @@ async function detailsOpen({ address }, { file, count }) {
 }
 
 export const releases = [
+  ...NOTES.map((commit) => ({
+    claim: `the notes of ${commit} open with their pictures, and its cluster with its name`,
+    test: (place) => notesOpen(place, commit),
+  })),
   ...CURVES.map((commit) => ({
     claim: `the curves of ${commit} open with their original`,
     test: (place) => curvesOpen(place, commit),

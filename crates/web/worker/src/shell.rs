@@ -178,8 +178,7 @@ impl Shell {
     }
 
     fn send_file(&self, id: RequestId, slice: &Slice) {
-        let name =
-            if self.number().is_some() { self.entry.borrow().name.clone() } else { self.title() };
+        let name = self.name();
         let file =
             file::pack(slice, &name, files::writer()).and_then(|it| files::finish(it, &name));
         self.reply(id, self.attach(id, file));

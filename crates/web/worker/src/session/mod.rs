@@ -73,8 +73,9 @@ pub struct Session {
     deferred: VecDeque<Command>,
     /// The link that stands for the run in the browser's history.
     pub link: Option<String>,
-    /// The name of the cluster in the file that the run comes from, if it has one.
-    pub file_name: String,
+    /// The name for a saved copy: that of the run's file, or else its first title. The first letter of a new title
+    /// already saves the copy, so that title cannot be the name.
+    pub name: String,
     outputs: Vec<Output>,
 }
 
@@ -97,6 +98,7 @@ impl Session {
             persistence: Persistence::new(place.into(), &run),
             sent: Sent { kind: run.kind(), version, ..Sent::default() },
             past: run.timeline().past(),
+            name: run.commentary().heading.title.clone(),
             run: Box::new(run),
             real_ns: 0,
             is_stale: true,
@@ -104,7 +106,6 @@ impl Session {
             cadence: Cadence::default(),
             deferred: VecDeque::new(),
             link: None,
-            file_name: String::new(),
             outputs: Vec::new(),
         }
     }
@@ -112,12 +113,6 @@ impl Session {
     /// Returns the session's run.
     pub fn run(&self) -> &Run {
         &self.run
-    }
-
-    /// Returns the name for a file or a saved copy of a run in memory, which may be empty.
-    pub fn name(&self) -> String {
-        let title = &self.run.commentary().heading.title;
-        if self.file_name.is_empty() { title } else { &self.file_name }.clone()
     }
 
     /// Returns the session's run mutably.

@@ -116,7 +116,9 @@ impl Shell {
         }
         let opening = boots.map_or(Opening::File(recovery), Opening::Directories);
         let mut session = Session::new(run, MemoryReason::Visiting);
-        session.file_name = name;
+        if !name.is_empty() {
+            session.name = name;
+        }
         self.stage(session, opening);
         Ok(Answer::Done)
     }
@@ -250,7 +252,7 @@ impl Shell {
     pub(super) async fn keep(self: &Rc<Self>) -> Result<Answer, Refusal> {
         let entry = match self.memory_reason() {
             Some(MemoryReason::Deleted) => self.entry.borrow().clone(),
-            _ => new_entry(&self.title()),
+            _ => new_entry(&self.name()),
         };
         let store = self.new_store(entry).await?;
         self.session.borrow_mut().iter_mut().for_each(Session::save_as_copy);
@@ -259,9 +261,12 @@ impl Shell {
         Ok(Answer::Done)
     }
 
-    /// Returns the name for a copy of the current run.
-    pub(super) fn title(&self) -> String {
-        self.session.borrow().as_ref().map(Session::name).unwrap_or_default()
+    /// Returns the name of the current cluster, which may be empty.
+    pub(super) fn name(&self) -> String {
+        if self.number().is_some() {
+            return self.entry.borrow().name.clone();
+        }
+        self.session.borrow().as_ref().map(|session| session.name.clone()).unwrap_or_default()
     }
 
     /// Starts a new stored session, or an in-memory session if storage is unavailable. With `forgets`, it replaces the
