@@ -94,7 +94,10 @@ function replaceShadows(style) {
 async function openFrame(size) {
   const frame = document.createElement("iframe");
   Object.assign(frame, size, { className: "picture-frame", srcdoc: "<!doctype html>" });
-  await loaded(frame, document.body);
+  await new Promise((resolve) => {
+    frame.onload = resolve;
+    document.body.append(frame);
+  });
   return frame;
 }
 
@@ -104,15 +107,12 @@ async function addStyles(target, isDark) {
   root.lang = document.documentElement.lang;
   root.dataset.theme = isDark ? "dark" : "light";
   root.dataset.picture = "";
-  await loaded(document.querySelector("link[rel=stylesheet]").cloneNode(), target.head);
-}
-
-function loaded(element, parent) {
-  return new Promise((resolve, reject) => {
-    element.onload = resolve;
-    element.onerror = () => reject(new Error(`could not load ${element.href}`));
-    parent.append(element);
-  });
+  // A link in the frame would not reach the service worker in every browser.
+  const response = await fetch(document.querySelector("link[rel=stylesheet]").href);
+  if (!/css/.test(response.headers.get("content-type"))) throw new Error(`the site no longer has ${response.url}`);
+  const sheet = new target.defaultView.CSSStyleSheet();
+  sheet.replaceSync(await response.text());
+  target.adoptedStyleSheets = [sheet];
 }
 
 /** Copies the screen into the frame's document, until the page has drawn each measured element for its size there. */

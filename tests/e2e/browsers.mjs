@@ -203,9 +203,10 @@ const JOURNEYS = {
     await other.reads("in the shared run");
   },
   async "a picture is saved in each format, also in Chinese, and is copied"(guest, { name }) {
-    const saves = async (button, width, isDark) => {
+    const saves = async (button, said, width, isDark) => {
       await guest.tab.evaluate(keepDownload);
       await guest.click(button);
+      await guest.sees(".share-picture [role=status]", said);
       const url = await until("the picture", () => guest.tab.evaluate(() => window.download));
       const png = Buffer.from(url.split(",")[1], "base64");
       const { SCREENSHOTS } = process.env;
@@ -214,7 +215,7 @@ const JOURNEYS = {
     };
     await guest.writes();
     await guest.click("Share");
-    await saves("Save picture", 1600, false);
+    await saves("Save picture", "is saved", 1600, false);
     await guest.click("Copy picture");
     await guest.sees(".share-picture [role=status]", "in the clipboard");
     await guest.click("Close", ".card button");
@@ -224,7 +225,7 @@ const JOURNEYS = {
     await guest.click("复制链接");
     await guest.click("深色", ".card button");
     await guest.click("手机", ".card button");
-    await saves("保存图片", 780, true);
+    await saves("保存图片", "已保存", 780, true);
   },
   async "after one visit, the saved cluster and a sample open without a network"(guest, { directory, server }) {
     await needsServiceWorker(directory);
