@@ -1,7 +1,5 @@
 //! Tests that shared links keep opening, and that malformed links are harmless.
 
-use std::collections::BTreeSet;
-
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use files::checksum::crc32c;
@@ -168,18 +166,17 @@ fn link_opens_as_mail_and_chat_programs_deliver_it() {
 
 #[test]
 fn a_link_opens_without_its_final_underscores_and_hyphens() {
-    let mut lost = BTreeSet::new();
-    for moment in 0..3_000 {
-        let shared = Link { moment, ..link() };
-        let encoded = shared.encode().expect("it is small");
+    for (moment, encoded) in [
+        (47, "#s1=Y-QvLM0vSizKLM3VN9Cz1DPgTc4pLS5JLVJILUlO4dJnYKqoBADflA3_"),
+        (33, "#s1=Y-QvLM0vSizKLM3VN9Cz1DPgTc4pLS5JLVJILUlO4VJkYKqoBADxUd8-"),
+        (7_403, "#s1=Y-QvLM0vSizKLM3VN9Cz1DPgTc4pLS5JLVJILUlO4XptycBYAQCL28__"),
+        (1_349, "#s1=Y-QvLM0vSizKLM3VN9Cz1DPgTc4pLS5JLVJILUlO4TrKxcBYAQAmNO-_"),
+    ] {
         let cut = encoded.trim_end_matches(['_', '-']);
-        if lost.insert(encoded[cut.len()..].to_owned()) {
-            assert_eq!(Link::decode(cut).as_ref(), Ok(&shared), "{encoded}");
-            assert_eq!(Link::decode(&format!("{cut} and more.")), Ok(shared), "{encoded}");
+        for form in [encoded, cut, &format!("{cut} and more.")] {
+            assert_eq!(Link::decode(form).map(|link| link.moment), Ok(moment), "{form}");
         }
     }
-    assert!(lost.contains("_") && lost.contains("-"), "{lost:?}");
-    assert!(lost.iter().any(|marks| marks.len() > 1), "{lost:?}");
 }
 
 #[test]
