@@ -221,8 +221,13 @@ const flip = (remedy) => async (visitor, { log }) => {
 async function findAgain(visitor, _, context) {
   const { page } = visitor;
   // A box outside the stage is paler, so this compares the hue.
-  const look = (one) => [one.textContent, getComputedStyle(one).getPropertyValue("--hue")];
-  const saved = () => page.locator(".inside .logfile .tile:has(code)", { hasText: "pet=" }).last().evaluate(look);
+  // A new entry can take a tile's element at any time, so the tile is found and read in one step.
+  const saved = () =>
+    page.evaluate(() => {
+      const tiles = [...document.querySelectorAll(".inside .logfile .tile")];
+      const newest = tiles.findLast((one) => one.textContent.includes("pet="));
+      return [newest.textContent, getComputedStyle(newest).getPropertyValue("--hue")];
+    });
   await press(visitor, "Write");
   await press(visitor, "Write");
   await walk(visitor);

@@ -87,8 +87,8 @@ impl Ring {
     }
 
     fn seat_client(&self, server: Option<Node>, hangs: bool) -> Area {
-        // The client bar already has the request.
-        let size = if hangs {
+        // The client bar already has the request. On a phone, a wide card leaves a partition no room for its button.
+        let size = if hangs && (self.walls.is_empty() || self.stage.width >= 400.0) {
             LINE_CARD
         } else if self.is_small() {
             SMALL_CARD
