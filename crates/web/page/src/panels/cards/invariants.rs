@@ -49,7 +49,10 @@ pub(crate) fn drawer(actions: &Actions, page: &Page, scene: &ViewModel) -> Html 
     around(
         "div",
         "invariants",
-        vec![around("div", "panel-head", head), around("div", "promise-list", body)],
+        vec![
+            around("div", "panel-head", head),
+            html! { <div class="promise-list" tabindex="0">{ for body }</div> },
+        ],
     )
 }
 
@@ -84,7 +87,7 @@ fn violations(actions: &Actions, engine: &EngineText, scene: &ViewModel) -> Html
 pub(crate) fn list(actions: &Actions, engine: &EngineText, scene: &ViewModel) -> Html {
     let ViewModel { promises, expectations, .. } = scene;
     html! {
-        <div class="promise-list">
+        <div class="promise-list" tabindex="0">
             <p>{ words::PROMISES_TEXT.html() }</p>
             { violations(actions, engine, scene) }
             if !expectations.is_empty() {
