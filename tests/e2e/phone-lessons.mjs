@@ -1,7 +1,7 @@
 // Every lesson on a small phone: a step shows what its sentence is about, and a task has the controls that it names.
 
 import { readFileSync } from "node:fs";
-import { check, moment, same } from "./harness.mjs";
+import { PATIENCE_MS, check, moment, same } from "./harness.mjs";
 import { visit } from "./session.mjs";
 
 const PHONE = { viewport: { width: 375, height: 667 }, hasTouch: true, reducedMotion: "reduce" };
@@ -48,7 +48,9 @@ async function openStep(page, name, step) {
   await page.evaluate((hash) => (location.hash = hash), `#${name}/${step}`);
   const title = scenario(name.replace(/-fixed$/, "")).split("\n")[0].slice(2);
   await page.locator(".top h1", { hasText: title }).waitFor();
-  await page.locator(`main:has([data-arrived=true]) .way li:nth-child(${step}) [aria-current]`).waitFor();
+  // A step can be minutes of load after the one before it.
+  const arrived = page.locator(`main:has([data-arrived=true]) .way li:nth-child(${step}) [aria-current]`);
+  await arrived.waitFor({ timeout: PATIENCE_MS });
 }
 
 /** Looks until nothing is wrong, since a panel comes a few frames after its step. */
