@@ -62,7 +62,8 @@ fn a_refused_start_checks_each_intact_record_and_ends_at_the_damaged_one() {
             }
         }
         let starts = intact.iter().map(|row| row.piece.offset);
-        assert_eq!(offsets, Vec::from_iter(starts.take_while(|offset| *offset <= flipped)));
+        let expected: Vec<u64> = starts.take_while(|offset| *offset <= flipped).collect();
+        assert_eq!(offsets, expected);
         assert!(matches!(steps.last(), Some(BootStep::Refused(_))), "{steps:?}");
     }
 }

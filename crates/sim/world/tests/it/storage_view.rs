@@ -247,7 +247,7 @@ fn a_value_never_has_the_color_of_the_five_before_it_and_keeps_its_color() {
     assert_eq!(Color::of("milk"), Color::of("dog"), "the usual colors");
     let lines = (2..).zip(values).map(|(second, value)| format!("{second}s put k {value}\n"));
     let mut world =
-        crate::support::world(&format!("cluster etcd nodes=1\n{}", String::from_iter(lines)));
+        crate::support::world(&format!("cluster etcd nodes=1\n{}", lines.collect::<String>()));
     let mut colors: Vec<Color> = Vec::new();
     for (second, value) in (2..).zip(values) {
         while world.now_ns() < second * 1_000_000_000 + 500_000_000 {
