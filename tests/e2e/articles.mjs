@@ -230,7 +230,7 @@ async function frameSettings(context, address) {
   await host.locator("iframe").scrollIntoViewIfNeeded();
   const inside = host.frameLocator("iframe");
   await inside.locator("html[data-theme=dark][lang=zh-CN] .worlds .inside").waitFor();
-  await shows(inside, ".go", "继续");
+  await shows(inside, ".go", "下一步");
   same(await host.evaluate(() => localStorage.length), 0, "what the frame has stored");
 }
 

@@ -230,7 +230,7 @@ async function opens({ address }, { release, file, sessions }) {
     same(nodes.map(({ name }) => name), state.nodes.map(({ name }) => name), "the servers");
     await isWhole(visitor, sessions.at(-1));
     for (const [at, stored] of sessions.slice(0, -1).entries()) {
-      await openSession(visitor, `Cluster ${at + 1}`);
+      await openSession(visitor, at === 0 ? "My cluster" : `Cluster ${at + 1}`);
       await isWhole(visitor, stored);
     }
     await session(visitor, "My cluster");
@@ -300,8 +300,8 @@ async function notesOpen({ address }, commit) {
     const bytes = [...(await read("notes.bin"))];
     await page.evaluate((bytes) => window.quorarium.load(new Blob([Uint8Array.from(bytes)])), bytes);
     await visitor.choose("cluster", "Save a copy");
-    await page.keyboard.press("Escape");
     await visitor.cluster("Kept 名字");
+    await visitor.press("Close");
     await visitor.press("Reader view");
     await hasNotes();
   });
@@ -351,8 +351,8 @@ async function curvesOpen({ address }, commit) {
 function hasLines(visitor, lines) {
   return until(`the lines ${lines.join(", ")}`, async () => {
     const scenario = spawnSync(CLI, ["open", await visitor.call("link")], { encoding: "utf8" }).stdout;
-    const timed = scenario.split("\n").filter((line) => /^\d/.test(line));
-    return lines.every((line, at) => timed[at] === line);
+    const commands = scenario.split("\n").filter((line) => /^\d\S+ (?!step )/.test(line));
+    return scenario.includes(EDITED_EXAMPLE.note) && lines.every((line, at) => commands[at] === line);
   });
 }
 
