@@ -1,7 +1,7 @@
 // Runs before the first paint, to avoid flashes. An address that is not Welcome's hides the still picture of Welcome.
 if (!["", "#welcome"].includes(location.hash) || location.search) document.documentElement.dataset.elsewhere = "";
 
-// Applies the saved theme, or that of a frame's address. The UI later changes the same attribute.
+// Applies the saved theme, or the theme in a frame's address. The UI later changes the same attribute.
 try {
   const query = new URLSearchParams(location.search);
   const theme = query.get("embed") === "1" ? query.get("theme") : localStorage.getItem("quorarium-theme");

@@ -14,7 +14,7 @@ const button = (page, name) => page.getByRole("button", { name, exact: true });
 const over = (page) => page.locator(".play-stages[data-over=true]").waitFor();
 const next = (page) => page.locator(".go > :last-child").click();
 
-/** Adds a note to what is on the screen. Of a question's answers, the first is the correct one. */
+/** Adds a note to what is on the screen. A question's first answer is the correct one. */
 async function addNote({ page }, { text, answers = [] }) {
   await button(page, "Add a note").click();
   await page.getByLabel("Text of the note").fill(text);

@@ -1,7 +1,7 @@
 //! Adds the service worker to a release build: www/service-worker.js, with the names of the site's files.
 //!
 //! Each document names the service worker in a `<meta>` element, from which www/start.js registers it. The name has a
-//! hash of the whole build, so a browser installs each deployment anew.
+//! hash of the whole build, so a browser installs each deployment.
 
 use std::fs;
 use std::path::Path;

@@ -45,6 +45,7 @@ impl RunRow {
 
 /// The rows around the current step. A frame has only these, however long the run is.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[expect(clippy::struct_excessive_bools, reason = "each enables another button")]
 pub struct StepsView {
     /// The number of all steps.
     pub count: usize,

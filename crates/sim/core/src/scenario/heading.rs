@@ -19,7 +19,7 @@ impl Scenario {
         Heading::new(self.title().unwrap_or_default(), &lines.collect::<Vec<_>>().join(" "))
     }
 
-    /// Replaces those of the title and the summary that differ.
+    /// Replaces the title and the summary where they differ.
     pub fn set_title_and_summary(&mut self, new: &Heading) {
         let context = self.cluster.context();
         let old = self.title_and_summary();

@@ -75,7 +75,7 @@ impl Commentary {
     /// Takes that part of a link. Up to release 0.9, it also had the notes.
     pub fn add_linked(&mut self, linked: &Commentary) {
         self.templates = linked.left_out_for_link().templates;
-        for (key, notes) in linked.notes.iter() {
+        for (key, notes) in &linked.notes {
             self.notes.insert(*key, notes.clone());
         }
         self.drop_empty_notes();

@@ -87,7 +87,7 @@ pub struct Placed<'a> {
 }
 
 impl Placed<'_> {
-    /// Finds its stage among those of its step. An edit or a fault may have taken that stage away.
+    /// Finds its stage among its step's stages. An edit or a fault may have taken that stage away.
     pub fn stage<'a>(&self, stages: &'a Preview) -> Option<&'a Stage> {
         stage_of(self.note, self.at_ns, stages)
     }
@@ -191,7 +191,7 @@ impl Steps {
     /// Lists all notes, in the order in which a reader meets them.
     pub fn notes<'a>(&self, commentary: &'a Commentary) -> Vec<Placed<'a>> {
         let mut all = Vec::new();
-        for (key, Notes(notes)) in commentary.notes.iter() {
+        for (key, Notes(notes)) in &commentary.notes {
             let Some(step) = self.position(*key) else { continue };
             let Step { begins_ns, until_ns, .. } = self.list[step].0;
             let last_ns = until_ns.map_or(TIME_MAX_NS, |until_ns| until_ns.saturating_sub(1));

@@ -154,7 +154,7 @@ fn attempt_storage() -> Option<Storage> {
     window().session_storage().ok().flatten()
 }
 
-/// Returns the theme that www/theme.js has found: that of an earlier visit, or of a frame's address.
+/// Returns the theme that www/theme.js has found in the browser's storage or in a frame's address.
 pub(crate) fn first_theme() -> Theme {
     let name = document().document_element().and_then(|root| root.get_attribute("data-theme"));
     Theme::named(name.as_deref().unwrap_or_default())

@@ -41,7 +41,7 @@ impl Run {
 
     // ---- writing ----
 
-    /// Sets the title and the summary. Those of a story or an attempt are only for its links.
+    /// Sets the title and the summary. In a story or an attempt, they are only for its links.
     pub(crate) fn set_heading(&mut self, Heading { title, summary }: &Heading) {
         if !self.is_narrated() && !self.is_attempt() {
             self.begin_writing();

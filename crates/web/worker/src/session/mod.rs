@@ -73,7 +73,7 @@ pub struct Session {
     deferred: VecDeque<Command>,
     /// The link that stands for the run in the browser's history.
     pub link: Option<String>,
-    /// The name for a saved copy: that of the run's file, or else its first title. The first letter of a new title
+    /// The name for a saved copy: the name in the run's file, or else its first title. The first letter of a new title
     /// already saves the copy, so that title cannot be the name.
     pub name: String,
     outputs: Vec<Output>,
