@@ -191,7 +191,7 @@ const courseAndBack = (isStored) => async (visitor) => {
     await page.locator(content).first().waitFor();
     const hasAsked = await asks(page);
     await page.goBack();
-    await visitor.cluster(isStored ? "Three servers" : "Shared run");
+    await visitor.cluster(isStored ? "Cluster 2" : "Shared run");
     await hasChange(visitor, `after ${hash}`);
     same(hasAsked, !isStored, `a question before the page closes at ${hash}`);
   }

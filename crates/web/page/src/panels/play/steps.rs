@@ -46,7 +46,7 @@ pub(crate) fn StepList(&Props { ref steps, is_shared, is_folded, possible }: &Pr
     let drafts = use_state(Drafts::default);
     let is_raft = use_engine().facts.consensus == Consensus::Raft;
     let StepsView { count, current, rows, form, branch, .. } = &**steps;
-    use_kept_focus(&list, Some(".step-fields :is(select, input), .edit, .add-note"));
+    use_kept_focus(&list, Some(".step-fields :is(select, input), .edit, .add-note:last-child"));
     let place = (*current, *branch, form.is_some(), rows.len(), is_folded);
     use_effect_with((list.clone(), place), |(list, _)| _ = reveal_current(list));
     let to_start = actions.sending(Command::Go(Move::Step(0)));
