@@ -101,7 +101,7 @@ async function notRun(visitor, { open }) {
   await open(visitor);
   await area(visitor.page).fill(WRONG);
   await visitor.page.reload();
-  await visitor.page.locator(".node, .stories").first().waitFor();
+  await visitor.page.locator(".node, .stories, .worlds .inside").first().waitFor();
   await hasText(visitor, WRONG, "after a reload");
 }
 
