@@ -50,6 +50,7 @@ use canvas::{Canvas, Size};
 pub(crate) const PANEL_ID: &str = "server-panel";
 
 #[derive(Properties, Clone, PartialEq)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(crate) struct Props {
     view: Rc<StorageView>,
     /// The followed writes.
@@ -60,6 +61,8 @@ pub(crate) struct Props {
     /// The commit index of the running server, or of its last process. A load changes it too often to show.
     commit: Option<u64>,
     setting: Setting,
+    /// Whether the user goes through the stages of a step.
+    has_stages: bool,
     /// The boxes that the stage or the story's step is about.
     places: Vec<Place>,
     /// The entry that a story's step is about.
@@ -101,6 +104,7 @@ impl Props {
                 (Layout::Workbench, Some(_)) => Setting::CrashTest,
                 _ => Setting::Guided,
             },
+            has_stages: page.view().is_some(),
             places: places(page, server.node),
             pinned: page.inspected.entry.filter(|_| *layout == Layout::Story),
             is_loaded: !scene.clients.loads.is_empty(),
@@ -120,6 +124,7 @@ impl Props {
             part,
             commit: None,
             setting,
+            has_stages: false,
             places: Vec::new(),
             pinned: None,
             is_loaded: false,
@@ -215,8 +220,8 @@ fn boxes(canvas: &Canvas<'_>) -> [Html; 4] {
             database::draw(canvas, state),
         ],
         StateView::Trees(state) => {
-            // Only a stage of the workbench shows anything in the buffer.
-            let log = if canvas.actions.is_some() { stack(log, log::buffer(canvas)) } else { log };
+            // Only a stage shows anything in the buffer.
+            let log = if canvas.props.has_stages { stack(log, log::buffer(canvas)) } else { log };
             [log, trees::draw(canvas, state), wal, snapshots]
         }
     }

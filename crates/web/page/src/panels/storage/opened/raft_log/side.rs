@@ -51,7 +51,8 @@ pub(super) fn draw(
 fn unstable(canvas: &Canvas<'_>, actions: &Actions, raft: &RaftView) -> Html {
     let unstable = &raft.unstable;
     let slot = |(position, slot): (usize, &Slot)| {
-        let ((color, inside), index) = (entry(slot, &canvas.props.palette), slot.index);
+        let (color, inside) = entry(slot, &canvas.props.palette);
+        let index = slot.index;
         // During an overwrite, both arrays have this index.
         let pointed = (canvas.props.pinned == Some(index)).then_some("pointed");
         html! {
