@@ -41,15 +41,15 @@ pub(crate) const TO_EXAMPLE: [Text; 3] = [
 ];
 /// The link behind that entry point. A translation is a link to the same run, with translated notes.
 pub(crate) const EXAMPLE_RUN: Text = text!("link" =>
-    "#s1=ZVPNjtNIENas9uTLvkJJc9wZYztxxrDyIdldTAQaGIQymdx62jXuVuxu0z_x-A2QeADegCMXHoGn4BU4c0VQdhI44Et318_3VX1VPvnrtd\
-    eGGembB1GYhdH3P0_hlTCIYNHs0NjgFK4Fc8DgThrrYCetdGCF7uyjYww5uXQ9sJYZdwa21h2g0r4SQJmf3sUP4gicpnAEpIQeGrSWVQjOsB3W\
-    IZH8P9qTNKJMZyRacAINghzQrWItUQ7YmuxjObVmJdwaqaox9FCeVgiddEIqEKy-o7hGKu_wDJgqgTMFxiu40wZK1tuB-JXpH0HrHVTUtSM4EF\
-    jX-mwAVVDhL8c_exM3zIqRskZWogkDXnvr0AA6XoLSJdp8MjRb5tMEnOTbPI0aCzVzqHifzxobhnFGFtsrnifDc3xh1VDz-SR5KhfQsPvzjtU2\
-    T8brUYLhPWgutcon4SyMpz_VOefaU_qgIWeOi3PfEjEw7zS5mpZxN2TFEX3gW-sMsuZc6twZj0GSpuHs4cV0FlMpWoFKRlVaEoDQgunsYZhmF-\
-    kk_c1d6iqYZrMwiSdxRN0cFFJJEIdJOkuyJIovLBi0jvZjb5-kWTSN0yzdg8Wj0AQWfDw5-fbh45f3X9--Of38h5OuRphDZ6RD0N7VckerIZ09\
-    iB9YGiNt7HEYe24KuUUaMo6RuqOJD1KH8IKKsHCJ9-64j53QsEVs90s08oSB5TRyBZ0221sa2dALWEc_SoVBQF3Q5saQBJXRJCPM_ezZxXO-mO\
-    PhvFrONfv7cdxdLY7nvJrTVwgzXa8X80W5KkTL-8WWrS_NshCC7n6z3tRcLvTm-n67LF7uNv20WiVid_C35X9ZtSqyiierevmk1Dfrq4pd39hl\
-    sSKcq6osRL0sLvub9aVeFo_95t-Fu51syFZHFCN4c99u1ks_VPIDZQuvZw");
+    "#s1=dVSxbtswEEW2Qkt_4YAMXmxVlCzbGYQi2YoU6VIg6MhQZ0swRaokFVVbxgL9hXbN2CVf0l_I2LlrgR6pKAlS2Isl8u69d--dffT6c6cNN3\
+    XXvEnikzj59eoYTqE3tUPQnZP1NVqonQWJvEQTCdlZhwbQiRKULtEWGVjEslim4GqxL_KkoWruUImhWDU2jtmGTuygRJH61_CGuwaVK7L0vD6D\
+    hn9Z9FzaIg2PVvHWVtr592s0ttaqyOJVzJYwXS2E7qg9zRMQ3Ilq0bVEDLxzmq6algvnu1hCnyjN83h1sl6uGDFrBSqFtnPQovPN0XJ1EuebdZ\
+    7l_12XehctNzQEANDYbTCGJgOp9Z5OyLod-gZu9zD7WOGDTVBx-1hLQAUBzeGKUP2F0i7YgSU5G8O7bTC41T01bnktfUU_h9qCI8QxC6mtezuD\
+    T5TGhQauLBUXF9qri1OWsYSsBWG4rUgOna6fNAfghSDyl6pJCMKMHrwqzzBpjeGMymsvtwQuDQ01UGbKBUX0bQZwOsjeaik9gY1nEYvTNLMPtC\
+    hROBoxkE5ro9hEygIpB6HbYU4DldDXapw4dFJ8I2K-mhAp2MZbWr4YZML0_ivspwzGcvvkP5eu0t2uCrqFrP08CmnDYEeJfDif-NJNmrC1BYPW\
+    ceO8of58Pekw2Eo--I097OhDr6V4iezy9D3tEo7RV_waH432lFm-eYL2Th9E3aGzzyK44mIPW6Mb8mBCSpYs3-TjIjPf4Knoaplkz_UPBzw8DR\
+    JGorAIF7r3XhHR_c33y4rTWmzvb27vb37MAct63IiweGOKjabp6Bi5IYcNybo7Ovr78-737Z9vX48XVhik30Svzf6K_iH8tk4ioogsIy0M0iiI\
+    Yf8AqqoRng");
 
 pub(crate) fn restart(node: Node) -> String {
     said!("Restart {node}")
