@@ -12,11 +12,16 @@ impl Scenario {
         title_in(&self.heading, self.cluster.context())
     }
 
-    /// Returns the title, and the other comments as one text.
-    pub fn title_and_summary(&self) -> Heading {
+    /// Returns the other comments as one text.
+    pub fn summary(&self) -> String {
         let context = self.cluster.context();
         let lines = self.heading.iter().skip(1).filter_map(|line| prose(line, context));
-        Heading::new(self.title().unwrap_or_default(), &lines.collect::<Vec<_>>().join(" "))
+        lines.collect::<Vec<_>>().join(" ")
+    }
+
+    /// Returns both, within the limits of the web app's fields.
+    pub fn title_and_summary(&self) -> Heading {
+        Heading::new(self.title().unwrap_or_default(), &self.summary())
     }
 
     /// Replaces the title and the summary where they differ.

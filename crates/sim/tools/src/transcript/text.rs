@@ -10,7 +10,7 @@ use sim::engine::{Ended, Operation, WatchAnswer};
 use sim::invariant::{State, Violation};
 use sim::judge::Judgement;
 use sim::scenario::{FaultNames, Question, Remark, Scenario, Statement};
-use sim::view::Heading;
+use sim::view::one_line;
 use sim::world::World;
 
 use super::{Entry, EntryKind, Transcript};
@@ -43,8 +43,9 @@ impl Transcript {
             losses.map(|one| (one.virtual_ns, vec![format!("! data loss: {}", one.detail)]));
         let remarks = remarks(scenario, world, until_ns);
         let remarks = remarks.map(|(at_ns, one)| (at_ns, remark(one).into_iter().collect()));
-        let Heading { title, summary } = scenario.title_and_summary();
-        let heading = [title, summary].into_iter().filter(|text| !text.is_empty());
+        let heading = [scenario.title().unwrap_or_default(), &scenario.summary()]
+            .map(|text| one_line(text, usize::MAX));
+        let heading = heading.into_iter().filter(|text| !text.is_empty());
         let heading = heading.map(|text| (0, vec![format!("# {text}")]));
         let mut by_time: Vec<(u64, Vec<String>)> =
             heading.chain(entries).chain(violations).chain(losses).chain(remarks).collect();
