@@ -1,6 +1,7 @@
 // Tests that an author makes a lesson by mouse alone, and that its link and its frame read well on any screen.
 
 import { execFileSync } from "node:child_process";
+import { keepDrawing, paintOf, saved } from "./figures.mjs";
 import { CLI, Visitor, check, inWindow, same, until } from "./harness.mjs";
 import { accessible, fits, fromTopBar, illegible, picture, screenshot } from "./looks.mjs";
 import { press } from "./play.mjs";
@@ -219,6 +220,46 @@ async function afterReload(visitor, { title, notes }) {
   await shows(page, ".step-note", notes[0].text);
 }
 
+/** Saves the first three notes as pictures in the reader, and puts them into a page above the live figure. */
+async function withFigures(context, address, { link, frame }, { title, notes, last }, screen) {
+  const reader = await Visitor.arrive(context, link);
+  const figures = [];
+  for (const { text } of notes.slice(0, 3)) {
+    await shows(reader.page, "main:has([data-arrived=true]) .say h2", text);
+    await fromTopBar(reader, "Share");
+    const figure = await saved(reader.page, screen === "phone" ? "For a phone" : "Wide", "Save picture");
+    check(figure.text.includes(text) && (await paintOf(figure.png)).isDrawn, `the figure lacks: ${text}`);
+    figures.push(figure);
+    await reader.page.keyboard.press("Escape");
+    await next(reader.page);
+  }
+  same(new Set(figures.map(({ name }) => name)).size, figures.length, "the number of different file names");
+  const images = figures.map(({ png }) => `<img width="100%" src="data:image/png;base64,${png.toString("base64")}">`);
+  const host = await context.newPage();
+  await host.goto(`${address}nothing`);
+  await host.setViewportSize({ width: SCREENS[screen].width, height: 2_400 });
+  await host.setContent(`<body style="margin: 0">${images.join("<hr>")}<hr>${frame}`);
+  await shows(host.frameLocator("iframe"), "h1", title);
+  await shows(host.frameLocator("iframe"), ".say h2", notes[0].text);
+  await screenshot(host, screen, `article-${last.length}-whole`);
+}
+
+async function typedNoteSurvives(visitor, context, address) {
+  const { page } = visitor;
+  await visitor.says("is the leader");
+  await act(visitor, "Write");
+  await button(page, "Add a note").click();
+  await page.getByLabel("Text of the note").pressSequentially("Half a sente");
+  await visitor.call("flushed");
+  await page.reload();
+  await button(page, "Reader view").click();
+  await shows(page, ".say h2", "Half a sente");
+  const second = await Visitor.arrive(context, address);
+  await button(second.page, "Take over").click();
+  await button(second.page, "Reader view").click();
+  await shows(second.page, ".say h2", "Half a sente");
+}
+
 async function frameSettings(context, address) {
   const host = await context.newPage();
   const loaded = [];
@@ -258,9 +299,27 @@ export const articles = Object.entries(ARTICLES).flatMap(([engine, article]) => 
       }
     }),
   },
+  {
+    claim: `articles: three saved figures and a live one make a page (${engine})`,
+    test: written(article, async ({ address, link, frame }) => {
+      for (const screen of Object.keys(SCREENS)) {
+        await inWindow(async (context) => {
+          await context.addInitScript(keepDrawing);
+          await withFigures(context, address, { link, frame }, article, screen);
+        });
+      }
+    }),
+  },
 ]);
 
-articles.push({
-  claim: "articles: a frame loads when it is near, with the theme and language of its address",
-  test: ({ address }) => inWindow((context) => frameSettings(context, address)),
-});
+articles.push(
+  {
+    claim: "articles: a frame loads when it is near, with the theme and language of its address",
+    test: ({ address }) => inWindow((context) => frameSettings(context, address)),
+  },
+  {
+    claim: "articles: a note that is being typed outlasts a reload, and opens in a second tab",
+    test: ({ address }) =>
+      visit({ address: address + PAUSED_ETCD }, (visitor, context) => typedNoteSurvives(visitor, context, address)),
+  },
+);

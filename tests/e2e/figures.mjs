@@ -19,7 +19,7 @@ export async function paintOf(png) {
 }
 
 /** Keeps the SVG image that the library rasterizes, because a test cannot read the text of a PNG. Runs in the page. */
-function keepDrawing() {
+export function keepDrawing() {
   const { drawImage } = CanvasRenderingContext2D.prototype;
   CanvasRenderingContext2D.prototype.drawImage = function (image, ...place) {
     top.drawing = decodeURIComponent(image.src.slice(image.src.indexOf(",") + 1));
@@ -41,12 +41,13 @@ function at(hash, test, options) {
 const inShare = (page, name) => page.locator(".share-card").getByRole("button", { name, exact: true });
 
 /** Clicks buttons of the open Share dialog, of which the last saves. Returns the file, and what it shows. */
-async function saved(page, ...buttons) {
+export async function saved(page, ...buttons) {
   const coming = page.waitForEvent("download");
   for (const name of buttons) await inShare(page, name).click();
   const download = await coming;
   const svg = await page.evaluate(() => window.drawing);
-  const text = svg.replace(/<style.*?<\/style>/gs, "").replace(/<[^>]*>/g, "").replaceAll("&lt;", "<");
+  const escaped = svg.replace(/<style.*?<\/style>/gs, "").replace(/<[^>]*>/g, "");
+  const text = escaped.replaceAll("&lt;", "<").replaceAll("&gt;", ">");
   const fields = svg.match(/<(input|select|img)\b/g)?.length ?? 0;
   return { name: download.suggestedFilename(), png: await readFile(await download.path()), text, fields };
 }
@@ -86,7 +87,7 @@ async function savesAndCopies(visitor, context) {
   const view = await page.locator(".server").innerText();
   const wide = await saved(page, "Save picture");
   same(await paintOf(wide.png), { width: 1600, isDark: false, isDrawn: true }, "the picture");
-  check(/^pets-x-b-[\d-]+m?s\.png$/.test(wide.name), `the file's name: ${wide.name}`);
+  check(/^pets-x-b-[\d-]+m?s-[a-z-]*n\d-storage\.png$/.test(wide.name), `the file's name: ${wide.name}`);
   check(wide.text.includes("<img") && wide.fields === 0, `the value is not text: ${wide.text}`);
   const markdown = await box.inputValue();
   check(markdown.startsWith("[![../Pets\\](x) \\<b\\>, ") && markdown.includes(`](${wide.name})](http`), markdown);

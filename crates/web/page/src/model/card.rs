@@ -57,10 +57,17 @@ pub(crate) struct SharedRun {
     pub(crate) version: Option<Rc<str>>,
     /// The view at the link's point in time.
     pub(crate) scene: Option<ViewModel>,
+    /// The picture on the screen.
+    pub(crate) look: sim_view::Look,
 }
 
 impl SharedRun {
     pub(crate) fn of(page: &Page) -> SharedRun {
-        SharedRun { engine: page.engine, version: page.version.clone(), scene: page.scene.clone() }
+        SharedRun {
+            engine: page.engine,
+            version: page.version.clone(),
+            scene: page.scene.clone(),
+            look: page.look(),
+        }
     }
 }

@@ -59,7 +59,7 @@ pub(crate) const STEPS_AS_TEXT: Text = text!("The same as a file for `quorarium 
 /// The length of the longest message in Discord.
 pub(crate) const CHAT_LINK_MAX: usize = 2_000;
 /// With four bytes for each character, a file name stays below the usual limit of 255 bytes.
-const FILE_TITLE_MAX: usize = 50;
+const FILE_TITLE_MAX: usize = 45;
 
 pub(crate) fn link_length(characters: usize) -> String {
     said!("The link has {} characters.", count(characters as u64))
@@ -102,13 +102,15 @@ pub(crate) struct RunReport {
     pub(crate) title: String,
     /// The point in time.
     pub(crate) at: String,
+    /// The stage, the server and the panel, by their names in a scenario.
+    pub(crate) shown: String,
     /// The failures so far.
     pub(crate) wrong: Vec<String>,
 }
 
 impl RunReport {
     /// Describes a run.
-    pub(crate) fn of(SharedRun { engine, version, scene }: &SharedRun) -> RunReport {
+    pub(crate) fn of(SharedRun { engine, version, scene, look }: &SharedRun) -> RunReport {
         let Some(scene) = scene else { return RunReport::default() };
         let title = match scene.title() {
             Some(title) => super::story_title(title),
@@ -124,17 +126,19 @@ impl RunReport {
             Condition::Failed { reason } => Some(exited(&node.name, reason)),
             Condition::Up | Condition::Booting | Condition::Down => None,
         });
+        let stage = scene.action.stage.as_ref().map(|(_, stage)| stage.name.word());
         RunReport {
             title,
             at: time(scene.now_ns),
+            shown: format!("{} {} {}", stage.unwrap_or_default(), look.node, look.panel),
             wrong: broken.chain(missed).chain(exits).collect(),
         }
     }
 }
 
-/// Names the file of a picture: `lost-leader-2-3-s.png`. The time tells the pictures of one run apart.
-pub(crate) fn picture_file(RunReport { title, at, .. }: &RunReport) -> String {
-    format!("{}.png", file_stem(&format!("{} {at}", one_line(title, FILE_TITLE_MAX))))
+/// Names the file of a picture: `lost-leader-2-3-s-synced-n1-wal.png`. The figures of an article often share a time.
+pub(crate) fn picture_file(RunReport { title, at, shown, .. }: &RunReport) -> String {
+    format!("{}.png", file_stem(&format!("{} {at} {shown}", one_line(title, FILE_TITLE_MAX))))
 }
 
 /// Names the file of a cluster. Opening it does not depend on that name.
@@ -150,7 +154,7 @@ fn file_stem(text: &str) -> String {
     words.collect::<Vec<_>>().join("-")
 }
 
-/// Writes the picture and its link in Markdown: `[![Lost leader, 2.3 s](lost-leader-2-3-s.png)](https://…)`.
+/// Writes the picture and its link in Markdown: `[![Lost leader, 2.3 s](lost-leader-….png)](https://…)`.
 pub(crate) fn linked_picture(run: &RunReport, address: &str) -> String {
     format!("[![{}]({})]({})", label(run), picture_file(run), in_brackets(address))
 }
@@ -224,7 +228,7 @@ mod tests {
     use super::*;
 
     fn seen(title: &str) -> RunReport {
-        RunReport { title: title.to_owned(), at: "2.3 s".to_owned(), wrong: Vec::new() }
+        RunReport { title: title.to_owned(), at: "2.3 s".to_owned(), ..RunReport::default() }
     }
 
     #[test]
@@ -265,7 +269,9 @@ mod tests {
             ["", "?", "My first/集群"].map(cluster_file),
             ["session", "session", "my-first-集群"].map(|it| format!("{it}.quorarium"))
         );
-        assert!(picture_file(&seen(&"𠀀".repeat(200))).len() < 255);
+        let shown = "index-compacted n1 over-time".to_owned();
+        let name = picture_file(&RunReport { shown, ..seen(&"𠀀".repeat(200)) });
+        assert!(name.len() < 255 && name.ends_with("-2-3-s-index-compacted-n1-over-time.png"));
     }
 
     #[test]
