@@ -28,7 +28,8 @@ async function colors(visitor) {
       const named = all.filter((one) => one.textContent.includes(value));
       return [...new Set(named.map((one) => getComputedStyle(one).getPropertyValue("--hue")))];
     }, value);
-  const [milk, dog] = [await hues("milk"), await hues("dog")];
+  const milk = await hues("milk");
+  const dog = await hues("dog");
   same([milk.length, dog.length], [1, 1], "the colors of one value");
   check(milk[0] !== dog[0], "two values have one color");
 }
@@ -102,8 +103,13 @@ async function goingBack({ page }) {
 
 async function chinese({ page }) {
   await page.locator(".door", { hasText: "leader" }).click();
-  const next = await page.locator(".moves > .onward").innerText();
-  await page.getByText(new RegExp(`“${next}”`)).first().waitFor();
+  const whatIf = await page.locator(".what-if").innerText();
+  await page.locator(".way button").last().click();
+  await page.getByText(`“${whatIf}”`).waitFor();
+  await page.goBack();
+  await page.locator(".door", { hasText: "ZooKeeper" }).click();
+  const next = await page.locator(".go > :last-child").innerText();
+  await page.getByText(new RegExp(`“${next.trim().split(/\s/)[0]}”`)).first().waitFor();
   await page.evaluate(() => (location.hash = "#terminal"));
   await button(page, "help").click();
   await page.locator(".scrollback pre", { hasText: /在后台启动 n2[^]* \{a,b\}, / }).waitFor();

@@ -178,6 +178,7 @@ async function keyboardAndLinks(visitor, context) {
   await fromTopBar(visitor, "Share");
   const other = await Visitor.arrive(context, await page.getByLabel("Link", { exact: true }).inputValue());
   await shows(other.page, ".page-rows [aria-pressed=true]", "rev 2");
+  await other.whatIf();
   for (const depth of [1, 0]) {
     await other.page.keyboard.press("Escape");
     await until(`${depth} steps in the path`, async () => (await other.page.locator(".crumb").count()) === depth);

@@ -1,7 +1,7 @@
 // The layouts: Welcome, a story, the gallery and the workbench, with their limits and their addresses.
 
 import { Visitor, check, inWindow, same, until } from "./harness.mjs";
-import { accessible, onEveryScreen, screenshot } from "./looks.mjs";
+import { accessible, illegible, onEveryScreen, screenshot } from "./looks.mjs";
 import { visit } from "./session.mjs";
 
 const LAPTOP = { viewport: { width: 1280, height: 720 } };
@@ -53,6 +53,9 @@ async function doors({ page }) {
   await page.locator(".inside .buffer", { hasText: "beta" }).waitFor();
   await back();
   await link(page, "A write outlives its leader").click();
+  await page.locator(".say", { hasText: "is the write lost?" }).waitFor();
+  same(await page.evaluate(illegible, ".say"), [], "cut text");
+  await button(page, "What if…").click();
   await page.locator(".run-title", { hasText: "A write outlives its leader" }).waitFor();
   await page.locator(".run-steps", { hasText: "Restart" }).waitFor();
   same(await page.locator(".notice").count(), 0, "notices");
@@ -214,6 +217,7 @@ async function restored(visitor) {
   const { event } = await visitor.state();
   await inWindow(async (context) => {
     const reader = await Visitor.arrive(context, first);
+    await reader.whatIf();
     await until("the console", async () => (await reader.page.locator(".transcript .said").count()) === 2);
     await reader.page.locator(".server-body .inside").waitFor({ state: "detached" });
     const texts = (selector) => reader.page.locator(selector).allInnerTexts();

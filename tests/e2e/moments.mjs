@@ -184,7 +184,7 @@ export const moments = [
       }),
   },
   {
-    claim: "a question is answered by keyboard, the page says what was right, and free play stops at each question",
+    claim: "a question is answered by keyboard, the page says what was right, and the workbench plays past the questions",
     test: (place) =>
       visit(place, async (visitor) => {
         const { page } = visitor;
@@ -210,9 +210,6 @@ export const moments = [
         await page.getByRole("button", { name: "Open in workbench" }).click();
         await visitor.call("seek", 1);
         await visitor.call("play", 10);
-        for (const question of ["never win", "Can n1 win"]) {
-          await page.locator(".notice", { hasText: question }).getByRole("button", { name: "Skip" }).click();
-        }
         await until("n1 to lead", async () => (await visitor.state()).leader === "n1");
       }),
   },

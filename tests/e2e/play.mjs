@@ -248,6 +248,7 @@ async function findAgain(visitor, _, context) {
   await visitor.stage("Written");
   await fromTopBar(visitor, "Share");
   const other = await Visitor.arrive(context, await page.getByLabel("Link", { exact: true }).inputValue());
+  await other.whatIf();
   await other.says("has written del");
   await other.page.locator(".inside .cache .tile").waitFor();
   for (const part of [".sentence", ".node .value", ".inside .cache .tile"]) same(await texts(other.page, part), await texts(page, part), `${part} in a link`);

@@ -440,6 +440,10 @@ async function linksReplay({ address }, { release, count, exitCode = 0 }) {
       same(report.status, exitCode, `the exit code of ${name}`);
       await visitor.call("seek", JSON.parse(report.stdout).events);
       same(await visitor.call("fingerprint"), expected, `the fingerprint of ${name}`);
+      await visitor.whatIf();
+      const callingItShared = (selector) => visitor.page.locator(selector, { hasText: "shared run" });
+      await callingItShared(".run-title").waitFor();
+      same(await callingItShared(".notice").count(), 0, "notices that call the run shared too");
     });
   }
 }

@@ -99,6 +99,7 @@ async function figures(visitor, screen) {
   await story(visitor, "figure-7", "20ms");
   await reads(page, ".run-title", "Figure 7");
   const paper = ["111445566", "1114", "11144556666", "111445566677", "1114444", "11122233333", "1114455666"];
+  await visitor.press("Compare servers");
   await until("the logs in Compare servers", async () => (await page.evaluate(comparedTerms)).join() === paper.join());
   await looked(visitor, screen, "figure-7");
   await page.evaluate(() => (location.hash = "#figure-7/1"));

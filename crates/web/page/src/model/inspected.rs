@@ -202,7 +202,9 @@ impl Inspected {
     /// Shows another tab.
     pub(crate) fn show(&mut self, tab: Panel) {
         if self.tab != tab {
-            (self.tab, self.window, self.stage) = (tab, FIRST_KEYS, None);
+            self.tab = tab;
+            self.window = FIRST_KEYS;
+            self.stage = None;
         }
     }
 
@@ -274,9 +276,12 @@ impl Inspected {
 
     /// Clears the selection, after the server or the point in time has changed.
     pub(crate) fn release(&mut self) {
-        (self.record, self.entry, self.page) = (None, None, None);
+        self.record = None;
+        self.entry = None;
+        self.page = None;
         (self.key, self.key_row, self.stage, self.byte) = (None, None, None, None);
-        (self.snapshot, self.window) = (None, FIRST_KEYS);
+        self.snapshot = None;
+        self.window = FIRST_KEYS;
     }
 
     /// Previews a compaction, and freezes the visible revisions meanwhile.

@@ -234,7 +234,9 @@ fn caption(actions: &Actions, props: &Props, link: &UseStateHandle<(String, Stri
         let Some((caption, has_original)) = typed(&event.target_unchecked_into()) else { return };
         let link = with_original.as_ref().filter(|_| has_original).unwrap_or(&plain).to_string();
         let heading = caption.heading.clone().unwrap_or_default();
-        let (actions, made, title) = (actions.clone(), made.clone(), heading.title.clone());
+        let actions = actions.clone();
+        let made = made.clone();
+        let title = heading.title.clone();
         if event.target_unchecked_into::<HtmlInputElement>().type_() == "text" {
             actions.try_to(Request::Title(heading));
         }

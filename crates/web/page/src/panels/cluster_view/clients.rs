@@ -153,7 +153,8 @@ fn request(label: &Label, color: Option<Color>, width: f64, font: f64) -> Html {
     let Label::Put { key, value } = label else {
         return html! { <text>{ fitted(&halves(label).concat(), width) }</text> };
     };
-    let (value, size) = (short_value(value), VALUE_FONT);
+    let value = short_value(value);
+    let size = VALUE_FONT;
     let value_width = pill_width(&value, size);
     let key = format!("{}=", fitted(key, width - value_width - font));
     let edge = (ems(&key) * font - value_width) / 2.0;

@@ -126,7 +126,8 @@ fn place(actions: &Actions, page: &Page, scene: &ViewModel) -> Html {
         list.rows.iter().find(|row| row.step.is_some() && row.step == list.current)
     });
     let is_open = page.story.lists_steps;
-    let (word, title) = (notes::WHAT_IF.html(), notes::WHAT_IF_TITLE.spoken());
+    let word = notes::WHAT_IF.html();
+    let title = notes::WHAT_IF_TITLE.spoken();
     html! {
         <div class="at-step">
             <p>

@@ -24,7 +24,8 @@ pub(super) fn draw(
     is_shared: bool,
 ) -> Html {
     let showing = |then: Callback<MouseEvent>| {
-        let (actions, look) = (actions.clone(), written.look.clone());
+        let actions = actions.clone();
+        let look = written.look.clone();
         Callback::from(move |event| {
             if let Some(look) = look.clone() {
                 actions.dispatch(PageEvent::Look(look));
@@ -74,12 +75,14 @@ pub(super) struct Props {
 
 #[component]
 pub(super) fn NoteForm(&Props { branch, ref note }: &Props) -> Html {
-    let (actions, engine) = (use_actions(), use_engine());
+    let actions = use_actions();
+    let engine = use_engine();
     // Frames lag behind the user's typing, so the form has its own text.
     let typed = use_mut_ref(|| note.words.clone());
     let redraw = use_force_update();
     let change = {
-        let (actions, typed) = (actions.clone(), typed.clone());
+        let actions = actions.clone();
+        let typed = typed.clone();
         Callback::from(move |edit: Edit| {
             edit.apply(&mut typed.borrow_mut());
             send(&actions, branch, StepsAct::Note(typed.borrow().clone()));
@@ -110,7 +113,8 @@ pub(super) fn NoteForm(&Props { branch, ref note }: &Props) -> Html {
     };
     let close = actions.clicking(move |actions| send(actions, branch, StepsAct::Close));
     let delete = {
-        let (change, close) = (change.clone(), close.clone());
+        let change = change.clone();
+        let close = close.clone();
         Callback::from(move |event| {
             change.emit(Edit::Text(String::new()));
             close.emit(event);

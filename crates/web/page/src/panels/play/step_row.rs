@@ -99,7 +99,8 @@ struct DetailsProps {
 
 #[component]
 fn Details(&DetailsProps { step, branch, ref notes, ref open }: &DetailsProps) -> Html {
-    let (actions, engine) = (use_actions(), use_engine());
+    let actions = use_actions();
+    let engine = use_engine();
     match open.form.clone() {
         Some(StepsForm::Note(_, nth)) => {
             return html! { <NoteForm {branch} note={notes.get(nth).cloned().unwrap_or_default()} /> };

@@ -44,7 +44,8 @@ impl Tab {
     }
 
     fn seen(&mut self) -> Seen {
-        let (told, frame) = (self.told(), self.frame());
+        let told = self.told();
+        let frame = self.frame();
         assert!(!told.is_between, "no note is shown after note {}", told.number);
         let stage = frame.action.stage.map(|(_, stage)| stage.name.to_string());
         (told.text, told.look.expect("it has a picture").panel, frame.view.cluster.now_ns, stage)
