@@ -40,9 +40,14 @@ const FAILOVER = `cluster etcd nodes=3 seed=14 pre-vote=false latency=10ms..10ms
 async function diagram(visitor) {
   const { page } = visitor;
   await visitor.call("load", FAILOVER);
-  await visitor.goTo(4_400);
+  await visitor.goTo(2_900);
   await visitor.show("Messages");
-  await page.locator(".client-card[data-server=n1]", { hasText: /<b>red.*OK/ }).waitFor();
+  const reply = page.locator(".client-card[data-server=n1]", { hasText: "OK" });
+  await reply.waitFor();
+  await visitor.goTo(4_400);
+  // Beside the crash, it would look like that step's reply.
+  await reply.waitFor({ state: "detached" });
+  await page.locator(".tally .vote").nth(2).waitFor();
   same(await page.locator(".node .value").allTextContents(), ["<b>red", "<b>red"], "the values of the running servers");
   same(await page.locator(".tally .vote").allTextContents(), ["✓n3", "✓n2", "n1"], "the votes");
   // The last of these arrows is the vote that n3 got.

@@ -176,6 +176,8 @@ async function everyStage() {
     for (const began = Date.now(); shown() === all.at(-1); await new Promise((done) => setTimeout(done, 5))) {
       if (Date.now() - began > 60_000) throw new Error(`Next stays at ${shown()}`);
     }
+    // A busy page draws one frame in several tasks.
+    for (let before; before !== shown(); await new Promise((done) => setTimeout(done, 5))) before = shown();
     all.push(shown());
   }
   return all;

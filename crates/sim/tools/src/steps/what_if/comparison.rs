@@ -5,7 +5,7 @@ use std::ops::Range;
 use ordered::Set;
 use phrase::{Phrase, say};
 use sim::scenario::{Action, Context, NODES_MAX, Scenario};
-use sim::view::{Comparison, RunRow, StepOutcome, StepsView};
+use sim::view::{Comparison, RunRow, StepOutcome, StepResult, StepsView};
 
 use super::settings;
 use super::template::{Template, Was};
@@ -100,8 +100,10 @@ impl Steps {
     fn compared(&self, timeline: &Timeline, commentary: &Commentary, row: RunRow) -> RunRow {
         let change = row.step.and_then(|index| self.change(timeline, commentary, index));
         let Some((was, now)) = change else { return row };
+        // The row of a restart also says what it has replayed.
+        let detailed = row.outcome.clone().filter(|_| now.result == StepResult::Serving);
         let [was, now] = contrast([was, &now], self.furthest(timeline));
-        RunRow { was: Some(was), outcome: Some(now), ..row }
+        RunRow { was: Some(was), outcome: detailed.or(Some(now)), ..row }
     }
 
     /// Returns a step's original outcome and its outcome now, if they differ.
