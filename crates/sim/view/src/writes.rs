@@ -160,6 +160,6 @@ pub struct WriteView {
     pub revision: Option<u64>,
     /// The result for the client, once it has stopped waiting.
     pub outcome: Option<Outcome>,
-    /// The servers that have appended its entry, each with whether it has synced it.
+    /// The servers that have synced its entry (`true`), or are syncing it.
     pub copies: Vec<(Node, bool)>,
 }

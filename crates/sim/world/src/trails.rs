@@ -218,7 +218,9 @@ impl Growing {
     fn followed(&self, unwritten: Unwritten<'_>) -> Followed {
         let created = self.trail.revision.filter(|revision| *revision > self.revision_before);
         let appended = self.trail.steps.iter().filter(|step| step.kind == TrailKind::Appended);
-        let appended = appended.filter_map(|step| step.node);
+        // A trace does not have an observer's fsyncs.
+        let appended =
+            appended.filter_map(|step| step.node).filter(|node| !self.is_observer(*node));
         let view = WriteView {
             request: self.trail.request,
             label: self.command.label(),

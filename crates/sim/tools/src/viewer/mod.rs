@@ -97,6 +97,7 @@ impl Viewer {
         let mut writes: Vec<_> = writes.into_iter().map(|write| write.view).collect();
         for write in &mut writes {
             write.color = annotations.palette.of(&write.label);
+            write.copies.retain(|copy| storage::is_certain(world, write.request, *copy));
         }
         let storage = node
             .filter(|_| query.has_storage)

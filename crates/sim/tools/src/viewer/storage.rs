@@ -13,8 +13,8 @@ use sim::engine::Server;
 use sim::machine::{Effects, Input, Machine, Started};
 use sim::trace::{Record, TraceEvent};
 use sim::view::{
-    DiskLog, Query, Stage, StateView, StorageChange, StorageView, Tile, TileState, Transfer,
-    WriteView,
+    DiskLog, Query, Stage, StateView, StorageChange, StorageView, Tile, TileState, TrailKind,
+    Transfer, WriteView,
 };
 use sim::world::World;
 
@@ -200,6 +200,21 @@ fn stages(world: &World, machine: &Machine) -> &'static [Stage] {
     }
 }
 
+/// Returns when a server first appended the entry of a request.
+fn appended_ns(world: &World, request: u64, node: Node) -> Option<u64> {
+    let mut steps = world.trails().of(request)?.steps.iter();
+    Some(steps.find(|step| (step.kind, step.node) == (TrailKind::Appended, Some(node)))?.at_ns)
+}
+
+/// Whether a server's copy of a write is what its reports say. A server also reports an fsync that is skipped, and
+/// does not report one that a crash cuts short.
+pub(super) fn is_certain(world: &World, request: u64, (node, is_synced): (Node, bool)) -> bool {
+    let machine = world.machine(node);
+    let is_syncing =
+        machine.is_up() && appended_ns(world, request, node) >= Some(machine.started_ns);
+    (is_synced || is_syncing) && world.disk(node).is_reliable() && world.syncs_everything()
+}
+
 /// Returns the last move of a write within a server, unless that was long ago or before the server started.
 fn transfer(world: &World, node: Node, view: &StorageView, write: &WriteView) -> Option<Transfer> {
     let step =
@@ -211,10 +226,10 @@ fn transfer(world: &World, node: Node, view: &StorageView, write: &WriteView) ->
     if step.at_ns + RECENT_NS <= world.now_ns() || recent(world).any(is_restarted) {
         return None;
     }
-    furthest_move(node, view, write)
+    furthest_move(view, write, appended_ns(world, write.request, node).is_some())
 }
 
-fn furthest_move(node: Node, view: &StorageView, write: &WriteView) -> Option<Transfer> {
+fn furthest_move(view: &StorageView, write: &WriteView, is_appended: bool) -> Option<Transfer> {
     let (index, _) = write.entry?;
     let is_applied = Some(index) <= view.log.as_ref()?.applied;
     match &view.state {
@@ -227,7 +242,7 @@ fn furthest_move(node: Node, view: &StorageView, write: &WriteView) -> Option<Tr
             let is_in_tree = trees.memory.as_ref()?.nodes.iter().any(|node| node.zxid == index);
             is_in_tree.then_some(Transfer::Apply(index))
         }
-        _ if !write.copies.iter().any(|(own, _)| *own == node) => None,
+        _ if !is_appended => None,
         _ if has(&view.wal.unsynced, index) => Some(Transfer::Append(index)),
         StateView::Revisions(_) | StateView::Trees(_) => {
             has(&view.wal.synced, index).then_some(Transfer::Fsync(index))

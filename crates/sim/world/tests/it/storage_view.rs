@@ -192,6 +192,39 @@ fn followed_writes_outlast_reads_and_take_the_color_that_they_name() {
     assert_eq!(found, expected.map(|(label, color)| (label.to_owned(), color)));
 }
 
+/// Returns what the view says about the copy of the last write on n3.
+fn copy_on_n3(world: &World) -> Option<bool> {
+    let (_, writes) = view(&mut Viewer::new(), world, Node(1), None);
+    let copies = &writes.last().unwrap().copies;
+    copies.iter().find(|(node, _)| *node == Node(3)).map(|(_, is_synced)| *is_synced)
+}
+
+#[test]
+fn a_copy_is_syncing_or_synced_only_while_that_is_true() {
+    for (engine, log, write) in [("etcd", "wal", "put"), ("zookeeper", "log", "create")] {
+        let skip = format!("2.9s skip-sync {log}");
+        let slow = "2.9s disk slow n3 900ms";
+        let cases = [
+            ("", "", Some(true)),
+            (slow, "", Some(false)),
+            ("", "3.1s crash n3", Some(true)),
+            (slow, "3.1s crash n3", None),
+            (slow, "3.1s crash n3\n3.2s isolate n3\n3.3s restart n3", None),
+            ("2.9s disk lie n3 9", "", None),
+            (&skip, "", None),
+        ];
+        for (before, after, expected) in cases {
+            let text = format!(
+                "cluster {engine} nodes=3 seed=50\n2.5s on n1 {write} /cup tea\n{before}\n\
+                 3s on n1 {write} /pet cat\n{after}\n3.5s end\n"
+            );
+            assert_eq!(copy_on_n3(&crate::support::played(&text)), expected, "{text}");
+        }
+    }
+    let observed = "cluster zookeeper nodes=3 observers=1\n3s on n1 create /pet cat\n3.5s end\n";
+    assert_eq!(copy_on_n3(&crate::support::played(observed)), None);
+}
+
 #[test]
 fn storage_of_100_000_entries_is_a_few_tiles() {
     let count = reference::by_tier(3_000, 100_000);

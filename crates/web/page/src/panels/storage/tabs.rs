@@ -24,8 +24,7 @@ pub(crate) fn draw(
     let tab = |view: &NodeView| {
         let (node, part) = (view.node, Part::of(view));
         let copy = moving
-            .and_then(|write| Some((write, write.copies.iter().find(|(own, _)| *own == node)?.1)))
-            .filter(|(_, is_synced)| *is_synced || part.is_up());
+            .and_then(|write| Some((write, write.copies.iter().find(|(own, _)| *own == node)?.1)));
         html! {
             <button
                 class={classes!(part.is_gone().then_some("off"))}
