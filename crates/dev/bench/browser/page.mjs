@@ -6,7 +6,7 @@
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
-import { Visitor, check, launchBrowser, moment, serve, until } from "../../../../tests/e2e/harness.mjs";
+import { Visitor, check, chooseDirectory, launchBrowser, moment, serve, until } from "../../../../tests/e2e/harness.mjs";
 
 const [directory, ...options] = process.argv.slice(2);
 if (!directory) {
@@ -47,7 +47,7 @@ async function opening(address) {
       return performance.now() - began;
     }, bytes.toString("base64"));
     await page.getByRole("button", { name: "Back to the cluster" }).click();
-    await page.getByRole("button", { name: "Open a data directory" }).click();
+    await chooseDirectory(page);
     await page.evaluate(() => {
       const input = document.querySelector(".choice input");
       input.addEventListener("change", () => (window.began = performance.now()), { capture: true });

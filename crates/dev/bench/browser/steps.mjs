@@ -1,9 +1,10 @@
-// node crates/dev/bench/browser/steps.mjs DIST_DIR [OTHER_DIST_DIR]: measures the list of steps in a release build.
+// node crates/dev/bench/browser/steps.mjs DIST_DIR [OTHER_DIST_DIR]: measures links and steps in a release build.
 //
 // Each line compares two cases, whose rounds alternate. With another build, it also compares how fast a link opens,
 // and that build makes the plain replay.
 
 import { SCREEN, Visitor, launchBrowser, moment, serve } from "../../../../tests/e2e/harness.mjs";
+import { fromTopBar } from "../../../../tests/e2e/looks.mjs";
 
 const ROUNDS = 5;
 const CLUSTER = "cluster etcd nodes=3 seed=42 tick=50ms latency=6ms..18ms sync=2ms..8ms";
@@ -25,10 +26,11 @@ function countFrames() {
   };
 }
 
-/** Returns the milliseconds from an address or a click until an element has a text. Runs in the page. */
-function timeUntil({ hash, click, selector, text }) {
+/** Returns the milliseconds from an address, a load or a click until an element has a text. Runs in the page. */
+function timeUntil({ hash, load, click, selector, text }) {
   const began = performance.now();
   if (hash) location.hash = hash;
+  else if (load) window.quorarium.load(load);
   else [...document.querySelectorAll("button")].find((button) => button.textContent === click).click();
   return new Promise((done) => {
     const check = () => document.querySelector(selector)?.textContent.match(text) && done(performance.now() - began);
@@ -53,10 +55,20 @@ const linkTo = (steps) =>
   });
 
 // Every link ends with a restart, and its stages appear once the replay has ended.
-const open = ({ page }, hash) => page.evaluate(timeUntil, { hash, selector: ".play-stages > ol", text: "Replay WAL" });
+const open = ({ page }, load) => page.evaluate(timeUntil, { load, selector: ".play-stages > ol", text: "Replay WAL" });
+const read = ({ page }, hash) => page.evaluate(timeUntil, { hash, selector: ".of-run .at-step", text: "Restart" });
 
-async function edit(visitor, hash) {
-  await open(visitor, hash);
+/** Returns the milliseconds of the first *Save picture*, which also loads the library. */
+async function savePicture(visitor, hash) {
+  await read(visitor, hash);
+  await fromTopBar(visitor, "Share");
+  const began = performance.now();
+  await Promise.all([visitor.page.waitForEvent("download"), visitor.press("Save picture")]);
+  return performance.now() - began;
+}
+
+async function edit(visitor, link) {
+  await open(visitor, link);
   await visitor.press("From the start");
   await visitor.says("pet=cat");
   return visitor.page.evaluate(timeUntil, { click: "Leave out", selector: ".edit-summary", text: "changed" });
@@ -75,7 +87,7 @@ async function replay(visitor, steps, event) {
 
 /** Returns the CPU time of the page and its worker for one frame. */
 async function frame(visitor, steps) {
-  const read = async () => {
+  const usage = async () => {
     const { processInfo } = await devTools.send("SystemInfo.getProcessInfo");
     const seconds = processInfo.reduce((sum, { type, cpuTime }) => sum + (type === "renderer" ? cpuTime : 0), 0);
     return { seconds, frames: await visitor.page.evaluate(() => window.frameCount) };
@@ -84,9 +96,9 @@ async function frame(visitor, steps) {
   await visitor.call("steps");
   await visitor.call("play", 1);
   await moment(1_500);
-  const before = await read();
+  const before = await usage();
   await moment(3_000);
-  const after = await read();
+  const after = await usage();
   return (1_000 * (after.seconds - before.seconds)) / (after.frames - before.frames);
 }
 
@@ -106,13 +118,18 @@ if (!process.argv[2]) {
 const [site, other] = await Promise.all(process.argv.slice(2).map((folder) => serve(folder)));
 const browser = await launchBrowser();
 const devTools = await browser.newBrowserCDPSession();
+const saving = [];
 for (const steps of [20, 1_000]) {
   const { link, event } = await linkTo(steps);
+  saving.unshift([site, (visitor) => savePicture(visitor, link)]);
   const opening = (visitor) => open(visitor, link);
   if (other) await compare(`${steps} steps, a link / the other build`, [site, opening], [other, opening]);
+  const reading = (visitor) => read(visitor, link);
+  await compare(`${steps} steps, the reader / the workbench`, [site, reading], [site, opening]);
   const plain = [other ?? site, (visitor) => replay(visitor, steps, event)];
   await compare(`${steps} steps, an edit / a plain replay`, [site, (visitor) => edit(visitor, link)], plain);
 }
+await compare("a saved picture, 1,000 steps / 20", ...saving);
 await compare("a frame, 10,000 steps / 20", ...[10_000, 20].map((steps) => [site, (visitor) => frame(visitor, steps)]));
 await browser.close();
 [site, other].forEach((one) => one?.close());
