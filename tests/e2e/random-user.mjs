@@ -37,7 +37,8 @@ function clickAny({ controls, roll, isCareful, DELETED }) {
   const harmless = /^(Pause|Play|Read|Crash|Restart|Course|Quorarium|Share|Close|Console|Events|Invariants|Inside|Write-ahead log|Database|Key index|Open|Discard)/;
   // A stage can be named "Read", and a click on it goes back in time.
   const rewinds = ".cut, .play-stages li button";
-  const deletes = (one) => one.matches("[data-doomed=true][aria-label$=' 1'] button:first-child") || (seesSaved && one.matches(".branches-card b + button"));
+  const confirms = "[data-doomed=true]:is([aria-label='My cluster'], [aria-label='我的集群']) button:first-child";
+  const deletes = (one) => one.matches(confirms) || (seesSaved && one.matches(".branches-card b + button"));
   const isSafe = (one) => !deletes(one) && (!seesSaved || one.closest(".node, .top, .sessions-card") || (harmless.test(one.textContent) && !one.matches(rewinds)));
   // The other links leave the web app.
   const isInApp = (one) => !one.matches("[target], [href^=http]") && !one.closest("[inert]") && one.checkVisibility();
