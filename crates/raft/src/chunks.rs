@@ -37,7 +37,7 @@ pub(crate) struct Chunks {
 #[derive(Clone, Debug, Default)]
 struct Chunk {
     payloads: Payloads,
-    runs: SmallVec<[Run; 1]>,
+    runs: SmallVec<Run, 1>,
 }
 
 /// Consecutive entries with the same term and type. A run extends from `start` to the start of the next run.

@@ -8,7 +8,7 @@ use crate::types::NodeId;
 
 /// A sorted set of node IDs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct IdSet(SmallVec<[NodeId; 7]>);
+pub struct IdSet(SmallVec<NodeId, 7>);
 
 impl IdSet {
     /// Returns the IDs in ascending order.

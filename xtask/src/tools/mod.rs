@@ -22,9 +22,9 @@ pub(crate) use pinned::search_path;
 use crate::{Failure, process};
 
 /// Must match Cargo.toml and Trunk.toml.
-const WASM_BINDGEN: &str = "0.2.130";
+const WASM_BINDGEN: &str = "0.2.132";
 /// Must match crates/dev/bench/Cargo.toml.
-const GUNGRAUN: &str = "0.20.1";
+const GUNGRAUN: &str = "0.20.2";
 const YEW_FMT: &str = "0.6.3";
 const TRUNK: &str = "0.21.14";
 /// The version prefix of acceptable Trunk releases.

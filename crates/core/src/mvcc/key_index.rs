@@ -15,7 +15,7 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 
 use super::{Revision, Rules};
 
@@ -27,7 +27,7 @@ pub struct Generation {
     /// The revision that created the key. Zero if a restore found only the generation's tombstone.
     pub created: Revision,
     /// The revisions that have not been compacted, ascending.
-    pub revisions: SmallVec<[Revision; 4]>,
+    pub revisions: SmallVec<Revision, 4>,
 }
 
 impl Generation {
@@ -69,7 +69,7 @@ pub struct KeyIndex {
     lives: KeyHistory,
 }
 
-type Generations = SmallVec<[Generation; 1]>;
+type Generations = SmallVec<Generation, 1>;
 
 /// Invariant: a single generation with a single revision is `Once`.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -101,8 +101,8 @@ impl KeyIndex {
     /// Restores a key whose oldest stored revision is a tombstone.
     pub fn restored_tombstone(revision: Revision) -> Self {
         let ended =
-            Generation { version: 1, created: Revision::default(), revisions: smallvec![revision] };
-        Self::of(revision, smallvec![ended, Generation::default()])
+            Generation { version: 1, created: Revision::default(), revisions: SmallVec::from([revision]) };
+        Self::of(revision, SmallVec::from([ended, Generation::default()]))
     }
 
     fn of(modified: Revision, generations: Generations) -> Self {
@@ -119,7 +119,7 @@ impl KeyIndex {
     pub fn generations(&self) -> Cow<'_, [Generation]> {
         match &self.lives {
             KeyHistory::Once { created, version } => {
-                let (version, created, revisions) = (*version, *created, smallvec![self.modified]);
+                let (version, created, revisions) = (*version, *created, SmallVec::from([self.modified]));
                 Cow::Owned(vec![Generation { version, created, revisions }])
             }
             KeyHistory::Many(generations) => Cow::Borrowed(generations),
@@ -205,8 +205,8 @@ impl KeyIndex {
 
     fn generations_mut(&mut self) -> &mut Generations {
         if let KeyHistory::Once { created, version } = self.lives {
-            let only = Generation { version, created, revisions: smallvec![self.modified] };
-            self.lives = KeyHistory::Many(Arc::new(smallvec![only]));
+            let only = Generation { version, created, revisions: SmallVec::from([self.modified]) };
+            self.lives = KeyHistory::Many(Arc::new(SmallVec::from([only])));
         }
         match &mut self.lives {
             KeyHistory::Many(generations) => Arc::make_mut(generations),
@@ -309,7 +309,7 @@ impl KeyIndex {
             return Self { modified: only, lives: KeyHistory::Once { created, version } };
         }
         let mut left: Generations =
-            smallvec![Generation { revisions: revisions.into(), version, created }];
+            SmallVec::from([Generation { revisions: revisions.into(), version, created }]);
         left.extend(lives[cut.generation + 1..].iter().cloned());
         Self::of(self.modified, left)
     }

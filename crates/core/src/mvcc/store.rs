@@ -304,9 +304,9 @@ impl Store<DiskBackend> {
 
 /// Sorts revisions by main revision, and stores each one's input position in `sub`. This reuses the sort code that
 /// compaction needs anyway. The order is only an optimization, so it does not matter within a transaction.
-fn in_order(revisions: &[Revision]) -> SmallVec<[Revision; 1]> {
+fn in_order(revisions: &[Revision]) -> SmallVec<Revision, 1> {
     let placed = |(revision, at): (&Revision, i64)| Revision::new(revision.main, at);
-    let mut placed: SmallVec<_> = revisions.iter().zip(0..).map(placed).collect();
+    let mut placed: SmallVec<_, 1> = revisions.iter().zip(0..).map(placed).collect();
     placed.sort_unstable();
     placed
 }

@@ -136,7 +136,7 @@ impl Link {
             fingerprint: self.fingerprint,
             view: self.view.clone(),
         };
-        let plain = postcard::to_allocvec(&content).map_err(|_| LinkError::Malformed)?;
+        let plain = postcard::to_vec(&content).map_err(|_| LinkError::Malformed)?;
         if plain.len() > INFLATED_BYTES_MAX {
             return Err(LinkError::TooLarge);
         }

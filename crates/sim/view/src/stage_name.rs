@@ -196,7 +196,7 @@ mod tests {
     use super::*;
 
     fn reopened(stored: &impl Serialize) -> StageName {
-        postcard::from_bytes(&postcard::to_allocvec(stored).unwrap()).unwrap()
+        postcard::from_bytes(&postcard::to_vec(stored).unwrap()).unwrap()
     }
 
     #[test]

@@ -106,18 +106,18 @@ pub fn head_of_disks(cluster: &str) -> Vec<u8> {
     let (format, event, now_ns, fingerprint) = (0_u32, 0_u64, 0_u64, 0_u64);
     let (recorded, next_action) = (1_u64, 1_u64);
     let outline = (format, cluster, event, now_ns, fingerprint, recorded, next_action);
-    postcard::to_allocvec(&outline).expect("a head is plain data")
+    postcard::to_vec(&outline).expect("a head is plain data")
 }
 
 impl Head {
     /// Serializes the head for storage.
     pub fn encode(&self) -> Vec<u8> {
         let bytes = if let Some(series) = &self.series {
-            postcard::to_allocvec(&(self, &self.skipped_syncs, series))
+            postcard::to_vec(&(self, &self.skipped_syncs, series))
         } else if self.skipped_syncs.is_empty() {
-            postcard::to_allocvec(self)
+            postcard::to_vec(self)
         } else {
-            postcard::to_allocvec(&(self, &self.skipped_syncs))
+            postcard::to_vec(&(self, &self.skipped_syncs))
         };
         bytes.expect("a head is plain data")
     }
@@ -132,19 +132,19 @@ impl Head {
         let head = match format.cmp(&FORMAT) {
             Ordering::Greater => return Err(HeadError::Newer(format)),
             Ordering::Equal => Head::of_this_format(bytes),
-            Ordering::Less => postcard::take_from_bytes(bytes).map(|(it, _)| Head::taken_over(it)),
+            Ordering::Less => postcard::from_bytes(bytes).ok().map(Head::taken_over),
         };
-        let head = head.map_err(|_| HeadError::Malformed)?;
+        let head = head.ok_or(HeadError::Malformed)?;
         head.check()?;
         Ok(head)
     }
 
-    fn of_this_format(bytes: &[u8]) -> postcard::Result<Head> {
-        let (head, rest) = postcard::take_from_bytes(bytes)?;
+    fn of_this_format(bytes: &[u8]) -> Option<Head> {
+        let (head, rest) = postcard::take_from_bytes(bytes).ok()?;
         let (skipped_syncs, rest) =
-            if rest.is_empty() { (Vec::new(), rest) } else { postcard::take_from_bytes(rest)? };
-        let series = if rest.is_empty() { None } else { Some(postcard::from_bytes(rest)?) };
-        Ok(Head { skipped_syncs, series, ..head })
+            if rest.is_empty() { (Vec::new(), rest) } else { postcard::take_from_bytes(rest).ok()? };
+        let series = if rest.is_empty() { None } else { Some(postcard::from_bytes(rest).ok()?) };
+        Some(Head { skipped_syncs, series, ..head })
     }
 
     /// Whether the head was migrated from an older format, which loses more state than a power cut.

@@ -122,7 +122,7 @@ impl Disk {
             changes: self.journal.changes.clone(),
             inodes: self.inodes.iter().map(|(id, inode)| (*id, describe(inode))).collect(),
         };
-        postcard::to_allocvec(&metadata).expect("plain data encodes")
+        postcard::to_vec(&metadata).expect("plain data encodes")
     }
 
     /// Rebuilds a disk from exported metadata and pages. Invalid input returns an error and never panics.

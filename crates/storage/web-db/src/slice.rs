@@ -213,7 +213,7 @@ impl Slice {
 }
 
 fn encode(value: &impl Serialize) -> Vec<u8> {
-    postcard::to_allocvec(value).expect("plain data encodes")
+    postcard::to_vec(value).expect("plain data encodes")
 }
 
 fn parts(stream: &[u8], key: impl Fn(u32) -> Key) -> impl Iterator<Item = Write> {

@@ -570,8 +570,8 @@ mod tests {
             prop_assert!(ours.range(from..to).eq(theirs.range(from..to)));
             prop_assert!(ours.range(from..=to).eq(theirs.range(from..=to)));
             prop_assert!(ours.range(..to).eq(theirs.range(..to)));
-            let bytes = postcard::to_allocvec(&ours).unwrap();
-            prop_assert_eq!(&bytes, &postcard::to_allocvec(&theirs).unwrap());
+            let bytes = postcard::to_vec(&ours).unwrap();
+            prop_assert_eq!(&bytes, &postcard::to_vec(&theirs).unwrap());
             prop_assert_eq!(postcard::from_bytes::<Map<u8, u16>>(&bytes).unwrap(), ours);
         }
 
@@ -587,8 +587,8 @@ mod tests {
                 (other.iter().copied().collect(), other.into_iter().collect());
             prop_assert!(ours.difference(&one).eq(theirs.difference(&two)));
             prop_assert_eq!(ours.is_subset(&one), theirs.is_subset(&two));
-            let bytes = postcard::to_allocvec(&ours).unwrap();
-            prop_assert_eq!(&bytes, &postcard::to_allocvec(&theirs).unwrap());
+            let bytes = postcard::to_vec(&ours).unwrap();
+            prop_assert_eq!(&bytes, &postcard::to_vec(&theirs).unwrap());
             prop_assert_eq!(postcard::from_bytes::<Set<u8>>(&bytes).unwrap(), ours);
         }
     }

@@ -32,7 +32,7 @@ fn nested_phrase_is_translated_behind_a_mutable_reference() {
 }
 
 fn sent(phrase: &impl serde::Serialize) -> Phrase {
-    postcard::from_bytes(&postcard::to_allocvec(phrase).expect("bytes")).expect("a phrase")
+    postcard::from_bytes(&postcard::to_vec(phrase).expect("bytes")).expect("a phrase")
 }
 
 #[test]
@@ -130,6 +130,6 @@ fn what_is_cut_keeps_its_sentences_whole_and_fits() {
         cut.truncate(bytes_max);
         assert!(beginnings.contains(&cut.english()), "{cut:?}");
         assert!(cut.stored_bytes() <= bytes_max, "{cut:?} in {bytes_max} bytes");
-        assert_eq!(postcard::to_allocvec(&cut).unwrap().len(), 1 + cut.stored_bytes());
+        assert_eq!(postcard::to_vec(&cut).unwrap().len(), 1 + cut.stored_bytes());
     }
 }

@@ -81,19 +81,19 @@ pub struct Frame<View> {
 /// A frame that cannot be decoded, which means that the UI and the worker come from different builds.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[error("the worker's frame is not of this build: {0}")]
-pub struct FrameError(postcard::Error);
+pub struct FrameError(String);
 
 impl<View: Serialize> Frame<View> {
     /// Encodes the frame with postcard.
     pub fn encode(&self) -> Result<Vec<u8>, FrameError> {
-        postcard::to_allocvec(self).map_err(FrameError)
+        postcard::to_vec(self).map_err(|error| FrameError(error.to_string()))
     }
 }
 
 impl<View: for<'a> Deserialize<'a>> Frame<View> {
     /// Reads what [`Frame::encode`] wrote.
     pub fn decode(bytes: &[u8]) -> Result<Self, FrameError> {
-        postcard::from_bytes(bytes).map_err(FrameError)
+        postcard::from_bytes(bytes).map_err(|error| FrameError(error.to_string()))
     }
 }
 

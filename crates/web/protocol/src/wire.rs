@@ -7,7 +7,7 @@ use wasm_bindgen::{JsCast as _, JsValue};
 
 /// Encodes a control message with postcard into a `Uint8Array` that owns its buffer.
 pub fn pack(value: &impl Serialize) -> JsValue {
-    let bytes = postcard::to_allocvec(value).expect("plain data has a postcard form");
+    let bytes = postcard::to_vec(value).expect("plain data has a postcard form");
     Uint8Array::from(&bytes[..]).into()
 }
 

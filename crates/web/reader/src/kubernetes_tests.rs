@@ -141,7 +141,7 @@ fn leaks(session: &mut Session) -> [bool; 5] {
         } else {
             String::new()
         };
-        let sent = [postcard::to_allocvec(&told).unwrap(), drawn.into_bytes()].concat();
+        let sent = [postcard::to_vec(&told).unwrap(), drawn.into_bytes()].concat();
         sent.windows(3).any(|part| matches!(part, b"zqz" | b"qzq"))
     };
     let piece = |number| Question::Piece { file: "member/snap/db".into(), number };

@@ -138,7 +138,7 @@ fn dropped(pair: &Array) -> Dropped {
 
 /// Posts an answer, with any attachment that cannot be encoded as bytes.
 fn post(scope: &DedicatedWorkerGlobalScope, told: &ReaderReply, beside: Option<&JsValue>) {
-    let bytes = postcard::to_allocvec(told).expect("plain data");
+    let bytes = postcard::to_vec(told).expect("plain data");
     let buffer = Uint8Array::from(&bytes[..]).buffer();
     let transferred = Array::of1(&buffer);
     let message: JsValue = match beside {

@@ -91,7 +91,7 @@ impl<W: io::Write> Packer<W> {
 
     fn write(&mut self, prefix: &impl Serialize, bytes: &[u8]) {
         let Ok(encoder) = &mut self.encoder else { return };
-        let bytes = [&postcard::to_allocvec(prefix).expect("plain data encodes"), bytes].concat();
+        let bytes = [&postcard::to_vec(prefix).expect("plain data encodes"), bytes].concat();
         if let Err(error) = encoder.write_all(&bytes) {
             self.encoder = Err(error);
         }

@@ -59,7 +59,7 @@ pub async fn change(number: u32, change: Box<dyn FnOnce(&mut Entry)>) -> Result<
 }
 
 fn write(entry: &Entry) -> Vec<u8> {
-    seal(&postcard::to_allocvec(entry).expect("plain data encodes"))
+    seal(&postcard::to_vec(entry).expect("plain data encodes"))
 }
 
 fn read(number: u32, record: &[u8]) -> Option<Entry> {

@@ -246,7 +246,7 @@ impl Journal {
         if branches.iter().all(Vec::is_empty) && trailer.is_empty() {
             return Vec::new();
         }
-        [postcard::to_extend(&branches, vec![FORMAT]).expect("plain data encodes"), trailer]
+        [postcard::to_vec(&(FORMAT, &branches)).expect("plain data encodes"), trailer]
             .concat()
     }
 
@@ -264,11 +264,11 @@ impl Journal {
         };
         let commentaries: Vec<Commentary> = branches.iter().map(renumbered).collect();
         let encoded = if let Some(edit) = self.unfinished_edit() {
-            postcard::to_allocvec(&(groups, commentaries, edit))
+            postcard::to_vec(&(groups, commentaries, edit))
         } else if branches.iter().any(|id| *self.commentary(*id) != self.no_commentary) {
-            postcard::to_allocvec(&(groups, commentaries))
+            postcard::to_vec(&(groups, commentaries))
         } else if groups.iter().any(|groups| !groups.is_empty()) {
-            postcard::to_allocvec(&groups)
+            postcard::to_vec(&groups)
         } else {
             Ok(Vec::new())
         };

@@ -55,7 +55,7 @@ fn is_valid(Look { panel, node, zoom, .. }: &Look) -> bool {
 
 impl Serialize for Notes {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        postcard::to_extend(&self.0, vec![MARK]).expect("plain data encodes").serialize(serializer)
+        postcard::to_vec(&(MARK, &self.0)).expect("plain data encodes").serialize(serializer)
     }
 }
 

@@ -122,8 +122,8 @@ mod tests {
         ];
         assert!(ids.is_sorted());
         for (id, number) in ids {
-            let bytes = postcard::to_allocvec(&number).expect("a number is plain data");
-            assert_eq!(postcard::to_allocvec(&id).as_ref(), Ok(&bytes));
+            let bytes = postcard::to_vec(&number).expect("a number is plain data");
+            assert_eq!(postcard::to_vec(&id).as_ref(), Ok(&bytes));
             assert_eq!(postcard::from_bytes(&bytes), Ok(id));
         }
     }

@@ -117,7 +117,7 @@ impl Host {
             (*node, setup.flags.as_ref().map(ServerFlags::arguments), setup.mount.clone())
         };
         let stored: Stored = self.servers.iter().map(stored).collect();
-        let bytes = postcard::to_allocvec(&stored).expect("plain data encodes");
+        let bytes = postcard::to_vec(&stored).expect("plain data encodes");
         let disk = self.disk_mut();
         let file = disk.open(SERVERS_FILE).or_else(|_| disk.create(SERVERS_FILE));
         // Operators cannot fill the last part of the disk: see `tree::RESERVED_BYTES`.

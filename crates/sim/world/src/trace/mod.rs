@@ -12,7 +12,6 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use disk::Ticket;
-use postcard::ser_flavors::Flavor;
 use serde::Serialize;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
@@ -207,30 +206,6 @@ impl TraceEvent {
     }
 }
 
-/// Collects a record's postcard encoding. This is the fastest postcard flavor that reuses a buffer.
-struct Bytes(Vec<u8>);
-
-impl Flavor for Bytes {
-    type Output = Vec<u8>;
-
-    fn try_push(&mut self, byte: u8) -> postcard::Result<()> {
-        self.0.push(byte);
-        Ok(())
-    }
-
-    fn try_extend(&mut self, bytes: &[u8]) -> postcard::Result<()> {
-        match bytes {
-            [byte] => self.0.push(*byte),
-            _ => self.0.extend_from_slice(bytes),
-        }
-        Ok(())
-    }
-
-    fn finalize(self) -> postcard::Result<Vec<u8>> {
-        Ok(self.0)
-    }
-}
-
 /// The recent records, and the fingerprint over all records.
 #[derive(Clone, Debug)]
 pub struct Trace {
@@ -349,7 +324,7 @@ impl Trace {
         let mut buffer = std::mem::take(&mut self.buffer);
         buffer.clear();
         self.buffer =
-            postcard::serialize_with_flavor(record, Bytes(buffer)).expect("a record is plain data");
+            postcard::serialize_with_flavor(record, buffer).expect("a record is plain data");
         xxh3_64_with_seed(&self.buffer, self.fingerprint)
     }
 

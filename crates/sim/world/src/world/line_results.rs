@@ -126,7 +126,7 @@ impl World {
         Some(StepOutcome {
             result: StepResult::Done,
             servers: vec![flight.from, flight.to],
-            digest: xxh3_64(&postcard::to_allocvec(&flight.message).expect("plain data")),
+            digest: xxh3_64(&postcard::to_vec(&flight.message).expect("plain data")),
         })
     }
 

@@ -190,7 +190,7 @@ fn a_small_link_cannot_inflate_to_a_large_one() {
 fn a_links_scenario_has_the_bounds_of_any_other() {
     let text = "cluster etcd nodes=5000 seed=1\n";
     let content = (1_u32, "quorarium/0.1.0", text, 0_u64, None::<u64>, "");
-    let encoded = link_around(&postcard::to_allocvec(&content).expect("plain data"));
+    let encoded = link_around(&postcard::to_vec(&content).expect("plain data"));
     let error = Link::decode(&encoded).expect_err("too many nodes");
     assert!(error.to_string().contains("line 1, column 20: out of range"), "{error}");
     let mut shared = link();

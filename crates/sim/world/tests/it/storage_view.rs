@@ -237,7 +237,7 @@ fn storage_of_100_000_entries_is_a_few_tiles() {
     assert!(row(rows).ends_with(" pet=dog") && row(&view.wal.synced).ends_with(" pet=dog"));
     let index = revisions(&view).index.as_ref().unwrap();
     assert_eq!([rows.len(), view.wal.synced.len(), index.rows.len()], [9, 9, 8]);
-    assert!(postcard::to_allocvec(&view).unwrap().len() < 3_000, "{view:?}");
+    assert!(postcard::to_vec(&view).unwrap().len() < 3_000, "{view:?}");
 }
 
 /// Returns a world that remembers what the pictures need, as in the web app.

@@ -84,7 +84,7 @@ pub(super) fn encode_within(timeline: &Timeline, mut free_bytes: u64) -> (Vec<u8
     if others.is_empty() && on.began.is_none() && on.name == MAIN {
         return (Vec::new(), omitted);
     }
-    let bytes = postcard::to_allocvec(&(&on.name, on.began, others, images, curves));
+    let bytes = postcard::to_vec(&(&on.name, on.began, others, images, curves));
     (bytes.expect("plain data"), omitted)
 }
 

@@ -86,10 +86,10 @@ impl Run {
         };
         let bytes = match groups {
             _ if commentary != Commentary::default() => {
-                postcard::to_allocvec(&(groups, commentary))
+                postcard::to_vec(&(groups, commentary))
             }
             [] => return String::new(),
-            _ => postcard::to_allocvec(groups),
+            _ => postcard::to_vec(groups),
         };
         STANDARD_NO_PAD.encode(bytes.expect("plain data encodes"))
     }
