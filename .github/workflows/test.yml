@@ -41,8 +41,12 @@ jobs:
         run: |
           apt-get update
           apt-get install --yes --no-install-recommends \
-            build-essential ca-certificates curl git nodejs npm pkg-config zstd
+            build-essential ca-certificates curl git libatomic1 pkg-config zstd
       - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
+        with:
+          node-version-file: tests/package.json
+          package-manager-cache: false
       - name: Let git read the checkout, which belongs to a user outside the container
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/cache@v6

@@ -85,7 +85,7 @@ fn advance(test: &mut CrashTest) -> Option<Run> {
                 rows.len()
             )
         };
-        progress(&run.as_ref().map(line).unwrap_or_default());
+        progress(&run.as_ref().map_or_default(line));
     }
     run
 }
@@ -151,8 +151,7 @@ fn line(grid: &CrashGrid, at: usize, row: &CrashRow) -> [String; 5] {
     if row.is_extra {
         operation += " *";
     }
-    let [lost, torn, kept] =
-        CrashMode::ALL.map(|mode| grid.cell((at, mode)).map(cell).unwrap_or_default());
+    let [lost, torn, kept] = CrashMode::ALL.map(|mode| grid.cell((at, mode)).map_or_default(cell));
     [(at + 1).to_string(), operation, lost, torn, kept]
 }
 

@@ -124,8 +124,7 @@ fn line<'a>(version: &Version, step: &'a Step, is_masked: bool) -> Line<'a> {
 }
 
 fn row(version: &Version, step: Step, is_masked: bool) -> [String; 6] {
-    let (manager, time) =
-        step.writer.map(|writer| (writer.manager, writer.time)).unwrap_or_default();
+    let (manager, time) = step.writer.map_or_default(|writer| (writer.manager, writer.time));
     let changes = match step.object {
         Some(Err(DecodeError::NotAnObject)) if is_masked => HIDDEN.into(),
         Some(Err(DecodeError::NotAnObject)) => {

@@ -239,7 +239,7 @@ fn work(shared: &Shared, sender: &Sender<Outcome>) {
     loop {
         let end = shared.end.load(Ordering::Relaxed);
         let behind = |seed: u64| (seed < end).then(|| seed + 1);
-        let taken = shared.next.fetch_update(Ordering::Relaxed, Ordering::Relaxed, behind);
+        let taken = shared.next.try_update(Ordering::Relaxed, Ordering::Relaxed, behind);
         let Some(seed) = taken.ok().filter(|_| !shared.is_over.load(Ordering::Relaxed)) else {
             return;
         };

@@ -60,6 +60,8 @@ mod write_out;
 use std::process::ExitCode;
 
 use clap::Parser;
+// Only selects the features of other dependencies.
+use workspace_hack as _;
 
 use crate::commands::{Command, Options};
 use crate::failure::Failure;

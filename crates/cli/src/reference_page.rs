@@ -67,7 +67,7 @@ fn section(command: &mut Command, old_sections: &[&str]) -> Vec<String> {
     let usage = command.render_usage().to_string().replace("Usage: ", "");
     let about = command.get_long_about().or(command.get_about()).unwrap().to_string();
     let about: Vec<String> = about.split("\n\n").map(sentence).collect();
-    let example = command.get_after_long_help().map(ToString::to_string).unwrap_or_default();
+    let example = command.get_after_long_help().map_or_default(ToString::to_string);
     let Some(example) = example.strip_prefix("Example:\n  ") else {
         panic!("`{name}` needs an example in commands.rs")
     };
@@ -97,7 +97,7 @@ fn item(argument: &Arg) -> String {
         Some((help, default)) => (help, Some(default.trim_end_matches(']').to_owned())),
         None => (help.as_str(), None),
     };
-    let short = argument.get_short().map(|short| format!("-{short}, ")).unwrap_or_default();
+    let short = argument.get_short().map_or_default(|short| format!("-{short}, "));
     let mut parts = vec![format!("- `{short}{argument}`: {}", sentence(help))];
     if argument.get_action().takes_values() {
         let values = argument.get_possible_values();

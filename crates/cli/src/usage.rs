@@ -36,8 +36,8 @@ pub(crate) fn report(error: &clap::Error, command: Option<&str>) -> Result<ExitC
     let line = lines.map(str::trim).collect::<Vec<_>>().join(" ");
     let mut tips = message.lines().filter_map(|line| line.trim_start().strip_prefix("tip: "));
     let nearest = tips.find(|tip| tip.contains("similar"));
-    let nearest = nearest.map(|tip| format!("; {tip}")).unwrap_or_default();
-    let command = command.map(|name| format!("{name} ")).unwrap_or_default();
+    let nearest = nearest.map_or_default(|tip| format!("; {tip}"));
+    let command = command.map_or_default(|name| format!("{name} "));
     let problem = line.trim_start_matches("error: ");
     Err(Failure::Usage(format!("{problem}{nearest}; see quorarium {command}--help")))
 }

@@ -184,7 +184,7 @@ impl From<Vec<Entry>> for Entries {
     fn from(mut entries: Vec<Entry>) -> Self {
         match entries.len() {
             0 => Self::default(),
-            1 => entries.pop().map(Self::from).unwrap_or_default(),
+            1 => entries.pop().map_or_default(Self::from),
             len => Self(Held::Row(Row { all: Some(Arc::new(entries)), start: 0, end: bound(len) })),
         }
     }

@@ -249,7 +249,7 @@ impl Message {
     /// Removes and returns the messages to deliver after a storage thread has processed this message.
     pub fn take_responses(&mut self) -> Vec<Message> {
         let attachment = self.attachment.as_mut();
-        attachment.map(|attachment| std::mem::take(&mut attachment.responses)).unwrap_or_default()
+        attachment.map_or_default(|attachment| std::mem::take(&mut attachment.responses))
     }
 
     /// Returns the hard state to persist for a [`MessageType::StorageAppend`], if there is one.

@@ -47,7 +47,7 @@ fn refuse_type(msg_type: MessageType, what: &str) -> Result<()> {
 }
 
 fn check_numbers(message: &Message) -> Result<()> {
-    let snapshot = message.snapshot().map(Snapshot::id).unwrap_or_default();
+    let snapshot = message.snapshot().map_or_default(Snapshot::id);
     if !are_numbers_in_range(message) || snapshot.term.max(snapshot.index) > MAX_NUMBER {
         return refuse("index or term out of range");
     }

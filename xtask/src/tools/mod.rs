@@ -50,8 +50,8 @@ const WEBKIT: &[&str] = &["webkit2gtk-driver", "xvfb", "xauth", "dbus-x11"];
 const PIFPAF: &str = "pifpaf==3.4.0";
 /// Must match .github/workflows/release.yml.
 const MATURIN: &str = "maturin==1.17.1";
-/// The oldest supported Node.js, which is the version in Debian 12.
-const NODE_MAJOR_MIN: u32 = 18;
+/// Must match tests/package.json.
+const NODE_MAJOR_MIN: u32 = 26;
 /// On Windows, npm is a script and needs its file extension.
 pub(crate) const NPM: &str = if cfg!(windows) { "npm.cmd" } else { "npm" };
 
@@ -113,7 +113,7 @@ pub(crate) fn ensure(tools: &[Tool]) -> Result<(), Missing> {
     for tool in missing {
         println!("  {} ({})", tool.name(), tool.duration());
     }
-    // Check each tool again, because an earlier installation can change the result: Node.js includes npm.
+    // Check each tool again, because an earlier installation can include it.
     let missing = tools.into_iter().filter(|tool| !tool.is_there());
     let failed: Vec<_> =
         missing.filter_map(|tool| Some((tool, tool.install_and_check().err()?))).collect();
@@ -177,8 +177,8 @@ impl Tool {
             Tool::Gungraun => "about 3 minutes, compiled",
             Tool::WasmBindgen | Tool::MdBook => "seconds; 2 minutes if it must be compiled",
             Tool::Trunk => "seconds; 3 minutes if it must be compiled",
-            Tool::Node
-            | Tool::Chromium
+            Tool::Node => "by hand",
+            Tool::Chromium
             | Tool::Firefox
             | Tool::WebKit
             | Tool::ChineseFont
@@ -278,7 +278,7 @@ impl Tool {
                 &[],
                 &pinned::root_for("gungraun-runner"),
             ),
-            Tool::Node => install_packages(&["nodejs", "npm"]),
+            Tool::Node => Err("system packages are often too old, so xtask installs none".into()),
             Tool::WasmOpt => {
                 let prefix = npm_prefix(&pinned::root_for(wasm_opt()), cfg!(windows));
                 let package = format!("binaryen@{BINARYEN}");
@@ -382,11 +382,7 @@ impl Tool {
             Tool::MdBook => mdbook::by_hand(),
             Tool::ChineseFont => "apt-get install fonts-noto-cjk".to_owned(),
             Tool::Node if cfg!(target_os = "macos") => "brew install node".to_owned(),
-            Tool::Node if on_path("apt-get").is_none() => {
-                "install Node.js with npm from your system's packages or https://nodejs.org"
-                    .to_owned()
-            }
-            Tool::Node => "sudo apt-get update && sudo apt-get install -y nodejs npm".to_owned(),
+            Tool::Node => format!("install {} with npm from https://nodejs.org", self.name()),
             Tool::WasmOpt => {
                 format!(
                     "npm install --global --prefix {} binaryen@{BINARYEN}",
@@ -563,6 +559,7 @@ mod tests {
         assert!(trunk.contains(&format!("wasm_bindgen = \"{WASM_BINDGEN}\"")));
         assert!(trunk.contains(&format!("wasm_opt = \"version_{BINARYEN}\"")));
         assert!(read(".github/workflows/release.yml").contains(MATURIN));
+        assert!(read("tests/package.json").contains(&format!("\"node\": \">={NODE_MAJOR_MIN}\"")));
         let bench = read("crates/dev/bench/Cargo.toml");
         assert!(bench.contains(&format!("gungraun = {{ version = \"={GUNGRAUN}\"")));
     }

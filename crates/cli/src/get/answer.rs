@@ -95,7 +95,7 @@ impl Answer {
         match self.form {
             Form::Simple { values_only: true, is_hex: false } => self.output.raw_line(&kv.value),
             Form::Simple { values_only, is_hex } => {
-                let parts = [Some(&kv.key).filter(|_| !values_only), Some(&kv.value)];
+                let parts = [(!values_only).then_some(&kv.key), Some(&kv.value)];
                 parts.into_iter().flatten().try_for_each(|bytes| {
                     if is_hex { self.output.line(&hex(bytes)) } else { self.output.bytes(bytes) }
                 })

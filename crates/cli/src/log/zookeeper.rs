@@ -53,7 +53,7 @@ fn describe(record: &LogRecord) -> String {
     let unread = if *is_reached { "" } else { "  (the server stops reading before this record)" };
     match (record.zxid, &record.session) {
         (Some(zxid), Some(session)) => {
-            let time = time.map(|time| format!("  {}", Time(time))).unwrap_or_default();
+            let time = time.map_or_default(|time| format!("  {}", Time(time)));
             format!("{place}  {zxid}{time}  session {session}  {text}{unread}")
         }
         _ => format!("{place}  DAMAGED: {text}{unread}"),

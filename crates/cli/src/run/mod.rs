@@ -110,7 +110,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
         arguments.node.write(&world, exported)?;
     }
     let (incidents, more_incidents) = incidents.finish(&world);
-    let mut summary_lines = summary.as_ref().map(Summary::lines).unwrap_or_default();
+    let mut summary_lines = summary.as_ref().map_or_default(Summary::lines);
     summary_lines.extend(incidents::lines(&incidents, more_incidents));
     let mut report = Report::of(&world, &scenario, &transcript, summary, until_ns);
     (report.challenge, report.incidents, report.more_incidents) =

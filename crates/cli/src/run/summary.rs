@@ -50,7 +50,7 @@ impl Summary {
         } else if self.errors.len() < ERRORS_MAX {
             self.errors.push(ErrorRow {
                 at_ns: world.now_ns(),
-                request: delivery.row(world).map(|row| row.request).unwrap_or_default(),
+                request: delivery.row(world).map_or_default(|row| row.request),
                 client: delivery.client(),
                 error,
                 times: 1,

@@ -124,7 +124,7 @@ fn a_scenario_file_is_checked_before_the_server_starts() {
     let said = String::from_utf8(refused.stderr).unwrap();
     assert!(said.contains("wrong.scn") && said.contains("crsh"), "{said}");
     assert_eq!((refused.status.code(), said.as_bytes()), (Some(2), &run.stderr[..]));
-    assert!(refused.stdout.is_empty());
+    assert_eq!(refused.stdout, b"");
 
     let refused = quorarium(&["lab", file, "--clients"]);
     let said = String::from_utf8(refused.stderr).unwrap();

@@ -227,7 +227,7 @@ fn a_scenario_that_is_wrong_ends_with_2_and_one_line_that_names_the_place() {
             message.contains("wrong.scn: line 2, column 4: unknown command `crsh`"),
             "{message}"
         );
-        assert!(out(&output).is_empty());
+        assert_eq!(out(&output), "");
     }
     assert_eq!(code(&quorarium(&["run", "/nowhere/at.all"])), 2);
 }

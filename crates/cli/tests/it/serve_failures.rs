@@ -19,7 +19,7 @@ fn connect(port: u16) -> TcpStream {
 fn ask(stream: &mut TcpStream, request: &[u8]) -> String {
     let mut answer = [0; 12];
     let answered = stream.write_all(request).and_then(|()| stream.read_exact(&mut answer));
-    answered.map(|()| String::from_utf8_lossy(&answer).into_owned()).unwrap_or_default()
+    answered.map_or_default(|()| String::from_utf8_lossy(&answer).into_owned())
 }
 
 fn get(stream: &mut TcpStream, host: &str) -> String {

@@ -53,7 +53,7 @@ fn cut_and_replay(
         snap::load_newest(&mut disk.device, &snapshots, &marks)?;
     let cut = cut_tail(disk, &segments, &marks)?;
     let snapshot = snapshot.map(|(_, snapshot)| snapshot);
-    let from = snapshot.as_ref().map(SnapshotMark::of).unwrap_or_default();
+    let from = snapshot.as_ref().map_or_default(SnapshotMark::of);
     let (log, wal::Replay { entries, hard_state, .. }) =
         match (replay(disk, &segments, &from, options), broken.first()) {
             // The log may not reach back far enough to replace a damaged snapshot.

@@ -114,8 +114,7 @@ impl Wal {
         let options = WalOptions { segment_bytes, ..WalOptions::default() };
         let (writer, (log, recovered)) =
             Writer::open(disk, directory, |disk| recover(disk, directory, options))?;
-        let snapshot =
-            recovered.snapshot.as_ref().map(|it| it.metadata.clone()).unwrap_or_default();
+        let snapshot = recovered.snapshot.as_ref().map_or_default(|it| it.metadata.clone());
         let entries = recovered.entries.clone();
         Ok((Wal { log, writer, options, snapshot, entries }, recovered))
     }

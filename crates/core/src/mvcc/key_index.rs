@@ -100,8 +100,11 @@ impl KeyIndex {
 
     /// Restores a key whose oldest stored revision is a tombstone.
     pub fn restored_tombstone(revision: Revision) -> Self {
-        let ended =
-            Generation { version: 1, created: Revision::default(), revisions: SmallVec::from([revision]) };
+        let ended = Generation {
+            version: 1,
+            created: Revision::default(),
+            revisions: SmallVec::from([revision]),
+        };
         Self::of(revision, SmallVec::from([ended, Generation::default()]))
     }
 
@@ -119,7 +122,8 @@ impl KeyIndex {
     pub fn generations(&self) -> Cow<'_, [Generation]> {
         match &self.lives {
             KeyHistory::Once { created, version } => {
-                let (version, created, revisions) = (*version, *created, SmallVec::from([self.modified]));
+                let (version, created, revisions) =
+                    (*version, *created, SmallVec::from([self.modified]));
                 Cow::Owned(vec![Generation { version, created, revisions }])
             }
             KeyHistory::Many(generations) => Cow::Borrowed(generations),

@@ -45,7 +45,7 @@ static WHOLE: LazyLock<[Whole; 2]> = LazyLock::new(|| {
 pub(crate) fn damaged(bytes: &[u8]) {
     let whole = &WHOLE[usize::from(bytes.first().is_some_and(|first| *first >= 0x80))];
     let mut files = whole.files.clone();
-    for place in bytes.chunks_exact(4).take(PLACES) {
+    for place in bytes.as_chunks::<4>().0.iter().take(PLACES) {
         let count = files.len();
         let file = &mut files[usize::from(place[0]) % count];
         let mut bytes = file.range(0, file.len()).expect("it lies in memory").to_vec();

@@ -108,7 +108,7 @@ impl Runner<'_> {
         Ok(match (name, shell.variables.get(name)) {
             (_, Some((value, _))) => value.clone(),
             ("?", _) => shell.status.to_string(),
-            ("!", _) => shell.last_process.map(|process| process.to_string()).unwrap_or_default(),
+            ("!", _) => shell.last_process.map_or_default(|process| process.to_string()),
             // Every session has the same numbers, so that it can be replayed.
             ("RANDOM", _) => {
                 shell.random = shell.random.wrapping_mul(1_103_515_245).wrapping_add(1_013_904_223);

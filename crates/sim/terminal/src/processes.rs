@@ -116,7 +116,7 @@ impl Session {
                 if is_first {
                     self.processes.last_id = first_id(node) - 1;
                 }
-                let more = world.flags(node).map(ToString::to_string).unwrap_or_default();
+                let more = world.flags(node).map_or_default(ToString::to_string);
                 self.processes.add(
                     format!("etcd {}{more}", usual_flags(node)),
                     State::Server(node, machine.boots()),

@@ -141,8 +141,11 @@ impl Head {
 
     fn of_this_format(bytes: &[u8]) -> Option<Head> {
         let (head, rest) = postcard::take_from_bytes(bytes).ok()?;
-        let (skipped_syncs, rest) =
-            if rest.is_empty() { (Vec::new(), rest) } else { postcard::take_from_bytes(rest).ok()? };
+        let (skipped_syncs, rest) = if rest.is_empty() {
+            (Vec::new(), rest)
+        } else {
+            postcard::take_from_bytes(rest).ok()?
+        };
         let series = if rest.is_empty() { None } else { Some(postcard::from_bytes(rest).ok()?) };
         Some(Head { skipped_syncs, series, ..head })
     }

@@ -29,7 +29,7 @@ pub(super) fn read(page: &Page) -> Result<Vec<u64>, Problem> {
     let capacity = ids.len() / ID_BYTES;
     let count = usize::try_from(stated).ok().filter(|count| *count <= capacity);
     let count = count.ok_or_else(|| too_many(stated))?;
-    Ok(ids.chunks_exact(ID_BYTES).take(count).map(|id| u64_at(id, 0)).collect())
+    Ok(ids.as_chunks::<ID_BYTES>().0.iter().take(count).map(|id| u64_at(id, 0)).collect())
 }
 
 /// The size of a freelist with `count` page IDs.

@@ -20,12 +20,12 @@ pub struct Stamp {
 impl Disk {
     /// Stamps a file's live contents, at the cost of one reference per 64 pages. A missing file counts as empty.
     pub fn stamp(&self, file: FileId) -> Stamp {
-        self.file(file).map(|own| self.stamp_of(file, &own.live)).unwrap_or_default()
+        self.file(file).map_or_default(|own| self.stamp_of(file, &own.live))
     }
 
     /// Like [`Disk::stamp`], for the contents that would survive a power loss now.
     pub fn durable_stamp(&self, file: FileId) -> Stamp {
-        self.file(file).map(|own| self.stamp_of(file, &own.durable)).unwrap_or_default()
+        self.file(file).map_or_default(|own| self.stamp_of(file, &own.durable))
     }
 
     fn stamp_of(&self, file: FileId, image: &Image) -> Stamp {

@@ -61,5 +61,5 @@ pub(super) fn js_key(key: Key) -> JsValue {
 
 /// Returns a record's bytes. Any value other than a `Uint8Array` reads as empty, which is never a valid record.
 pub(super) fn bytes(value: &JsValue) -> Vec<u8> {
-    value.dyn_ref::<Uint8Array>().map(Uint8Array::to_vec).unwrap_or_default()
+    value.dyn_ref::<Uint8Array>().map_or_default(Uint8Array::to_vec)
 }

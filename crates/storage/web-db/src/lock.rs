@@ -98,10 +98,7 @@ pub async fn held() -> Vec<String> {
         Reflect::get(&JsFuture::from(asked).await.ok()?, &"held".into()).ok()
     };
     let name = |lock: JsValue| Reflect::get(&lock, &"name".into()).ok()?.as_string();
-    held()
-        .await
-        .map(|held| Array::from(&held).iter().filter_map(name).collect())
-        .unwrap_or_default()
+    held().await.map_or_default(|held| Array::from(&held).iter().filter_map(name).collect())
 }
 
 type Completion = Cell<Option<oneshot::Sender<Option<Lock>>>>;

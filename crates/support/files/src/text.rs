@@ -9,10 +9,10 @@ pub fn decode_text(bytes: &[u8]) -> Result<String, Phrase> {
         bytes.len().is_multiple_of(2) && bytes.get(high) == Some(&0) && bytes.get(low) != Some(&0)
     };
     if bytes.starts_with(&[0xff, 0xfe]) || is_wide(1, 0) {
-        return wide(bytes, u16::from_le_bytes);
+        return wide(bytes, String::from_utf16le);
     }
     if bytes.starts_with(&[0xfe, 0xff]) || is_wide(0, 1) {
-        return wide(bytes, u16::from_be_bytes);
+        return wide(bytes, String::from_utf16be);
     }
     let error = match std::str::from_utf8(bytes) {
         Ok(text) => return Ok(text.to_owned()),
@@ -30,10 +30,12 @@ pub fn decode_text(bytes: &[u8]) -> Result<String, Phrase> {
     ))
 }
 
-fn wide(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, Phrase> {
+fn wide(
+    bytes: &[u8],
+    decode: fn(&[u8]) -> Result<String, std::string::FromUtf16Error>,
+) -> Result<String, Phrase> {
     if !bytes.len().is_multiple_of(2) {
         return Err(say!("the file is truncated UTF-16; save it as UTF-8"));
     }
-    let units: Vec<u16> = bytes.chunks_exact(2).map(|pair| unit([pair[0], pair[1]])).collect();
-    String::from_utf16(&units).map_err(|_| say!("the file is invalid UTF-16; save it as UTF-8"))
+    decode(bytes).map_err(|_| say!("the file is invalid UTF-16; save it as UTF-8"))
 }

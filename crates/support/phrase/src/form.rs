@@ -99,7 +99,7 @@ fn fill(text: &mut String, pattern: &str, translation: Option<&str>, facts: &mut
         let named = translation.and_then(|_| letters.next());
         let at = named.map_or(holes, |named| (named as usize).wrapping_sub('a' as usize));
         // Use each argument only once, so that the output cannot grow to many times the size of the form.
-        text.push_str(&facts.get_mut(at).map(std::mem::take).unwrap_or_default());
+        text.push_str(&facts.get_mut(at).map_or_default(std::mem::take));
         holes += 1;
     }
 }

@@ -91,7 +91,7 @@ impl Phrase {
     /// Joins complete sentences, which must already have their final punctuation.
     pub fn sentences<T: Say>(items: impl IntoIterator<Item = T>) -> Phrase {
         let mut items = items.into_iter();
-        let mut all = items.next().map(|first| first.say()).unwrap_or_default();
+        let mut all = items.next().map_or_default(|first| first.say());
         // Some languages put no space between sentences. The pattern includes the next sentence because a translation
         // cannot be empty.
         items.for_each(|next| all.push(&say!("a sentence after another" => " {next}")));
@@ -135,7 +135,7 @@ impl Phrase {
 
     /// Converts the phrase into its English text, discarding the pattern.
     pub fn into_english(self) -> String {
-        self.0.map(|parts| parts.english).unwrap_or_default()
+        self.0.map_or_default(|parts| parts.english)
     }
 
     /// Returns the text in the current language.

@@ -67,7 +67,7 @@ fn of_member(directory: &DataDir, found: &mut Verification, witnesses: &[Witness
         None => checker.best(Condition::Incomplete),
     };
     found.is_disputed = checker.is_disputed();
-    let matches = state.map(|state| checker.matching(&state, true)).unwrap_or_default();
+    let matches = state.map_or_default(|state| checker.matching(&state, true));
     let Some(source) = better else {
         return unproved(&checker, found.is_clean(), matches);
     };

@@ -32,7 +32,7 @@ pub(super) fn of_order(restored: &Restored) -> Option<Phrase> {
 /// Warns about a tree that contradicts a digest, or that has only parts of some transactions.
 pub(super) fn of_tree(directory: &DataDir, restored: &Restored) -> Vec<Phrase> {
     let mismatch = restored.mismatches.first().map(|zxid| {
-        let subject = subject(directory, *zxid).map(|what| format!(", {what}")).unwrap_or_default();
+        let subject = subject(directory, *zxid).map_or_default(|what| format!(", {what}"));
         say!(
             "the tree does not match the logged digest at transaction {zxid}{subject} (\"Digests are not \
              matching\"); run `diff` against another member to find the znodes"

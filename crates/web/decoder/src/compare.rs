@@ -112,7 +112,7 @@ impl Comparison {
     fn find_changes(&mut self, open: &Snapshot) {
         let changes =
             |states: [&State; 2]| Changes::between(self.files(open), states.map(|it| &it.keys));
-        self.changes = self.states().map(changes).unwrap_or_default();
+        self.changes = self.states().map_or_default(changes);
         let view = View::of(self.changes.first_item());
         (self.window, self.view, self.drawn) = (FIRST_WINDOW, view, None);
     }

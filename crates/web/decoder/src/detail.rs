@@ -140,7 +140,7 @@ impl SelectedVersion<'_> {
     fn download(&self, is_revealed: bool) -> Option<Reply> {
         let version = &self.decoded.version;
         let value = version.value.as_ref().filter(|_| is_revealed || !self.decoded.is_secret())?;
-        let revision = version.revision.map(|it| format!("-{it}")).unwrap_or_default();
+        let revision = version.revision.map_or_default(|it| format!("-{it}"));
         let name = format!("{}{revision}.bin", self.row.listed.id.name);
         Some(Reply::Download { name, bytes: value.to_vec() })
     }
@@ -206,7 +206,7 @@ impl SelectedVersion<'_> {
         Some(note(
             "",
             title,
-            viewed.map(|revision| say!("You are viewing revision {revision}.")).unwrap_or_default(),
+            viewed.map_or_default(|revision| say!("You are viewing revision {revision}.")),
         ))
     }
 }

@@ -120,8 +120,8 @@ impl Difference<'_> {
     fn body(&self, versions: &Versions) -> Element {
         let is_revealed = self.view.is_revealed;
         let [old, new] = versions.each_ref().map(|it| it.as_ref().and_then(Decoded::object));
-        let before = old.map(|old| Document::new(old, None, is_revealed)).unwrap_or_default();
-        let after = new.map(|new| Document::new(new, old, is_revealed)).unwrap_or_default();
+        let before = old.map_or_default(|old| Document::new(old, None, is_revealed));
+        let after = new.map_or_default(|new| Document::new(new, old, is_revealed));
         let titles = [self.title(versions, 0, "earlier"), self.title(versions, 1, "later")];
         group("div", "yaml diff", secret_note(versions.iter().flatten(), is_revealed))
             .with(titles)

@@ -88,7 +88,7 @@ impl Objects {
                 }
             }
             Action::Recover { cluster, namespace } => {
-                let cluster = Some(cluster).filter(|_| self.clusters.has_choice());
+                let cluster = self.clusters.has_choice().then_some(cluster);
                 self.filter = Filter { cluster, ..within(&namespace) };
             }
             Action::Cluster(cluster) => self.filter.cluster = cluster,

@@ -50,10 +50,7 @@ impl NamespaceRecovery {
             cluster: cluster.into(),
             namespace: namespace.into(),
             takes_deleted: false,
-            since: deletion
-                .and_then(|it| it.start)
-                .map(|start| (start - 1).to_string())
-                .unwrap_or_default(),
+            since: deletion.and_then(|it| it.start).map_or_default(|start| (start - 1).to_string()),
             manifests: Ok(Manifests::default()),
         };
         recovery.takes_deleted = deletion.is_some() || recovery.candidates(snapshot).is_empty();

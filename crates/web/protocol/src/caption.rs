@@ -43,10 +43,9 @@ impl Caption {
         let heading = heading.unwrap_or_default();
         let screen = one_line(&self.screen, Self::SCREEN_MAX);
         let plays = if self.plays { "plays" } else { "" };
-        let test =
-            self.crash_test.as_ref().map(|test| format!("\ntest {test}")).unwrap_or_default();
-        let stage = self.stage.map(|(step, at)| format!("\nstage {step} {at}")).unwrap_or_default();
-        let note = self.note.map(|number| format!("\nnote {number}")).unwrap_or_default();
+        let test = self.crash_test.as_ref().map_or_default(|test| format!("\ntest {test}"));
+        let stage = self.stage.map_or_default(|(step, at)| format!("\nstage {step} {at}"));
+        let note = self.note.map_or_default(|number| format!("\nnote {number}"));
         let groups = Caption::of_groups(&self.groups);
         format!("{heading}screen {screen}\n{plays}{test}{stage}{note}{groups}")
     }

@@ -59,7 +59,7 @@ impl Timeline {
         for (event, node, text) in
             marks.chain(log.iter().map(|line| (line.event, line.node, &line.text)))
         {
-            let node = node.map(|node| node.to_string()).unwrap_or_default();
+            let node = node.map_or_default(|node| node.to_string());
             let place = (event <= after, event);
             if bare(&format!("{node}{text}")).contains(&bare(words))
                 && found.is_none_or(|best| place < best)

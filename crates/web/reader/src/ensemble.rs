@@ -98,9 +98,7 @@ impl Ensemble {
             let epochs = directory.files().iter().filter(is_epoch).map(by_name);
             epochs.chain(database(directory)).collect()
         };
-        self.seats
-            .iter()
-            .map(move |seat| seat.directory.as_ref().map(with_epochs).unwrap_or_default())
+        self.seats.iter().map(move |seat| seat.directory.as_ref().map_or_default(with_epochs))
     }
 
     /// Tells the user which simulated server corresponds to which member.

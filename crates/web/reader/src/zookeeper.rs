@@ -195,7 +195,7 @@ impl Zookeeper {
     }
 
     fn nodes(&mut self, at: u64, below: &str, first: u32, rows: u32) -> Result<Nodes, Phrase> {
-        let last = self.inspection.restored_zxid.map(|zxid| zxid.to_string()).unwrap_or_default();
+        let last = self.inspection.restored_zxid.map_or_default(|zxid| zxid.to_string());
         let database = &self.state(at)?.database;
         let (tree, top) = (&database.tree, below.trim_end_matches('/'));
         let Some(node) = tree.node(top) else { return Err(say!("there is no node {below}")) };

@@ -246,8 +246,7 @@ impl Journal {
         if branches.iter().all(Vec::is_empty) && trailer.is_empty() {
             return Vec::new();
         }
-        [postcard::to_vec(&(FORMAT, &branches)).expect("plain data encodes"), trailer]
-            .concat()
+        [postcard::to_vec(&(FORMAT, &branches)).expect("plain data encodes"), trailer].concat()
     }
 
     fn encode_trailer(&self, branches: &[BranchId]) -> Vec<u8> {
@@ -444,7 +443,7 @@ mod tests {
         assert!(
             Journal::decode(&[FORMAT + 1]).is_none() && Journal::decode(&[FORMAT, 9]).is_none()
         );
-        assert!(Journal::default().encode(&[BranchId(0)]).is_empty());
+        assert_eq!(Journal::default().encode(&[BranchId(0)]), b"");
         assert!(Journal::decode(&[]).is_some());
     }
 

@@ -411,7 +411,7 @@ impl Shell {
     }
 
     fn outputs(&self) -> Vec<Output> {
-        self.session.borrow_mut().as_mut().map(Session::take_outputs).unwrap_or_default()
+        self.session.borrow_mut().as_mut().map_or_default(Session::take_outputs)
     }
 
     fn write(self: &Rc<Self>, slice: &Slice, attempt: u32) {

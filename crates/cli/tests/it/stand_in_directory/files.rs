@@ -174,7 +174,7 @@ fn a_directory_that_was_replaced_during_the_run_is_not_written() {
     let before = contents(&folder);
     stop(&mut etcd);
     assert_eq!(etcd.logged("the data directory was deleted or replaced", "level"), "warn");
-    assert!(contents(&folder) == before);
+    assert_eq!(contents(&folder), before);
 }
 
 #[test]
@@ -206,5 +206,5 @@ fn full_disk_leaves_the_earlier_data_at_startup_and_at_the_stop() {
         assert_eq!(attributes(&folder.join("data")), before);
         assert_verified(&folder);
     }
-    assert!(keys(&folder) == [stored]);
+    assert_eq!(keys(&folder), [stored]);
 }

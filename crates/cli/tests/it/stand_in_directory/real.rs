@@ -103,7 +103,7 @@ fn real_etcd_that_waits_in_a_new_directory_continues_after_sigkill() {
                     .map(|pair| (pair["key"].clone(), pair["value"].clone()))
                     .collect()
             };
-            assert!(values(&read["kvs"]) == values(&pairs));
+            assert_eq!(values(&read["kvs"]), values(&pairs));
             waiting.ctl(&["put", "later", "1"]);
             waiting.stop();
             assert_verified(folder);
@@ -149,7 +149,7 @@ fn a_real_etcd_refuses_a_half_written_directory_and_the_stand_in_completes_it() 
         let before = contents(folder);
         let log = launch(real, folder).failure();
         assert!(log.contains("invalid database"), "{log}");
-        assert!(contents(folder) == before);
+        assert_eq!(contents(folder), before);
         assert_eq!(keys(folder), ["a"]);
         assert_count(&start(real, folder), 1);
     });

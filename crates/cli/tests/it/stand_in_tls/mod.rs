@@ -66,7 +66,7 @@ fn every_api_is_served_with_the_flags_of_vitess_and_the_recording_has_no_trace_o
     );
     let value = BASE64_STANDARD.encode(vec![7; 100_000]);
     post("kv/put", json!({ "key": "Yg==", "value": value }));
-    assert!(post("kv/range", json!({ "key": "Yg==" }))["kvs"][0]["value"] == value);
+    assert_eq!(post("kv/range", json!({ "key": "Yg==" }))["kvs"][0]["value"], value);
     etcd.stop(Signal::TERM);
     etcd.assert_replays(&folder);
     let recording = fs::read_to_string(folder.join("run.scn")).unwrap();

@@ -145,7 +145,7 @@ impl<M: StateMachine> Replica<M> {
         let state = raft::HardState { term: FOUNDING_TERM, vote: raft::NONE, commit: self.applied };
         let storage = storage_of(initial.clone(), state).map_err(broken)?;
         self.node = new_node(&self.config, storage)?;
-        self.unsaved_snapshot = Some(initial).filter(|_| self.wal.last_index() == 0);
+        self.unsaved_snapshot = (self.wal.last_index() == 0).then_some(initial);
         self.state.standing = Standing::Current;
 
         // A founder that has a request to answer leaves the first election to that candidate.

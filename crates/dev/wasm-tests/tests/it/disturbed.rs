@@ -101,7 +101,7 @@ async fn blocked_delete_returns_and_ends_with_the_other_connection() -> Outcome 
     assert_unavailable(&in_time(IndexedDb::delete("blocked")).await, "another connection");
     assert_eq!(in_time(names("blocked")).await, Err(Error::Locked));
     run_with("input.close()", &connection).await;
-    assert!(names("blocked").await?.is_empty());
+    assert_eq!(names("blocked").await?, [""; 0]);
     Ok(())
 }
 

@@ -133,7 +133,7 @@ async fn indexed_db_has_one_handle_and_is_not_deleted_under_it() -> Outcome {
     drop(db);
     assert_eq!(names("lock").await?, ["file"]);
     IndexedDb::delete("lock").await?;
-    assert!(names("lock").await?.is_empty());
+    assert_eq!(names("lock").await?, [""; 0]);
     Ok(())
 }
 

@@ -61,7 +61,7 @@ async fn a_restart_between_the_passes_resumes_the_job() {
     screen.click("Rebuild index").await;
     assert_eq!(screen.texts(".jobs [aria-current] > b"), ["Job: compact at 7"]);
     assert_eq!(revisions(&screen, ".compacted"), "4 5 2 3 6");
-    assert!(screen.texts(".key-row.removed").is_empty());
+    assert_eq!(screen.texts(".key-row.removed"), [""; 0]);
 }
 
 #[wasm_bindgen_test]

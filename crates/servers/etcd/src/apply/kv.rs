@@ -171,7 +171,7 @@ fn compare(target: SortTarget, a: &Row<'_>, b: &Row<'_>) -> Ordering {
 
 /// Returns the keys in a range at the current revision.
 pub(super) fn current<B: Backend>(store: &Store<B>, range: &KeyRange) -> KeyValues {
-    store.range(range, RangeOptions::default()).map(|found| found.kvs).unwrap_or_default()
+    store.range(range, RangeOptions::default()).map_or_default(|found| found.kvs)
 }
 
 pub(super) fn at(revision: i64) -> ResponseHeader {

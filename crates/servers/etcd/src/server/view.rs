@@ -208,7 +208,7 @@ impl<'a> View<'a> {
 
     /// What the startup has replayed.
     pub fn replayed(self) -> Replayed {
-        self.running().map(|running| running.replayed).unwrap_or_default()
+        self.running().map_or_default(|running| running.replayed)
     }
 
     /// The entries last removed from the raft log.

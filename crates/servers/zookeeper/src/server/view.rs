@@ -144,7 +144,7 @@ impl<'a> View<'a> {
 
     /// What the startup has replayed.
     pub fn replayed(self) -> Replayed {
-        self.running().map(|running| running.replayed).unwrap_or_default()
+        self.running().map_or_default(|running| running.replayed)
     }
 
     /// The logged transactions after the newest complete snapshot, which a restart would replay.

@@ -12,13 +12,13 @@ pub(super) fn of(path: &str, node: &Node) -> u32 {
     let stat = &node.stat;
     let mut bytes = [0; 60];
     let longs = [stat.czxid.0, stat.mzxid.0, stat.pzxid.0, stat.ctime, stat.mtime];
-    for (place, long) in bytes.chunks_exact_mut(8).zip(longs) {
-        place.copy_from_slice(&long.to_be_bytes());
+    for (place, long) in bytes.as_chunks_mut().0.iter_mut().zip(longs) {
+        *place = long.to_be_bytes();
     }
     for (place, int) in
-        bytes[40..].chunks_exact_mut(4).zip([stat.version, stat.cversion, stat.aversion])
+        bytes[40..].as_chunks_mut().0.iter_mut().zip([stat.version, stat.cversion, stat.aversion])
     {
-        place.copy_from_slice(&int.to_be_bytes());
+        *place = int.to_be_bytes();
     }
     bytes[52..].copy_from_slice(&stat.ephemeral_owner.to_be_bytes());
     files::checksum::crc32(&[path.as_bytes(), node.data.as_deref().unwrap_or_default(), &bytes])

@@ -226,7 +226,7 @@ fn pages(node: Node, file: &File, results: &mut CheckResults) {
     let check = file.check();
     let first = check.problems.first();
     results.check(Invariant::M8, first.is_none(), &[node], 0, || {
-        let what = first.map(|problem| say!("{problem}")).unwrap_or_default();
+        let what = first.map_or_default(|problem| say!("{problem}"));
         say!("{node}: {} backend problems, starting with: {what}", check.problems.len())
     });
 }

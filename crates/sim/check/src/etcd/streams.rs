@@ -18,8 +18,7 @@ impl Streams {
         if let Command::Call(call) = command
             && let CallBody::Watch(WatchRequest::Create(create)) = call.body()
         {
-            let mut waiting =
-                self.0.remove(&stream).map(|(_, waiting)| waiting).unwrap_or_default();
+            let mut waiting = self.0.remove(&stream).map_or_default(|(_, waiting)| waiting);
             waiting.push_back((create.clone(), applied));
             self.0.insert(stream, (node, waiting));
         }

@@ -99,7 +99,7 @@ impl External {
         let all = self.closed.iter().chain(self.open.values());
         let earlier = all.rev().find(|one| session != 0 && one.session == session);
         let earlier = earlier.filter(|one| one.order.seen() <= seen);
-        earlier.map(|one| one.watching.clone()).unwrap_or_default()
+        earlier.map_or_default(|one| one.watching.clone())
     }
 
     /// A server sends a frame. Returns the request that it answers, with the response and its zxid.

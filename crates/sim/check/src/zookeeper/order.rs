@@ -162,7 +162,7 @@ mod tests {
     #[test]
     fn answers_in_order_are_fine_and_one_that_overtakes_is_found() {
         let sent = [(1, delete()), (2, get()), (3, delete())];
-        assert!(found(&mut Order::default(), &sent, &[(1, 5), (2, 5), (3, 6)]).is_empty());
+        assert_eq!(found(&mut Order::default(), &sent, &[(1, 5), (2, 5), (3, 6)]), [""; 0]);
         assert_eq!(
             found(&mut Order::default(), &sent, &[(2, 4), (1, 5), (3, 6)]),
             ["request 2 was sent after request 1 but answered first"]
@@ -185,13 +185,13 @@ mod tests {
     #[test]
     fn a_command_of_several_requests_may_be_overtaken() {
         let sent = [(1, Ask::DeleteAll("/a".to_owned())), (2, get())];
-        assert!(found(&mut Order::default(), &sent, &[(2, 4), (1, 5)]).is_empty());
+        assert_eq!(found(&mut Order::default(), &sent, &[(2, 4), (1, 5)]), [""; 0]);
     }
 
     #[test]
     fn a_server_that_is_behind_what_a_client_saw_elsewhere_is_found() {
         let order = &mut Order::default();
-        assert!(found(order, &[(1, get())], &[(1, 9)]).is_empty());
+        assert_eq!(found(order, &[(1, get())], &[(1, 9)]), [""; 0]);
         order.connected(9);
         assert_eq!(
             found(order, &[(2, get())], &[(2, 8)]),

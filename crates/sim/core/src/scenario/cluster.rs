@@ -249,7 +249,7 @@ impl ClusterSpec {
             ("election", self.election_ticks.to_string()),
             ("latency", self.latency.to_string()),
             ("sync", self.sync.to_string()),
-            ("throughput", self.throughput.map(|it| it.to_string()).unwrap_or_default()),
+            ("throughput", self.throughput.map_or_default(|it| it.to_string())),
         ];
         settings.extend(self.engine.flags().printed());
         settings

@@ -228,6 +228,6 @@ fn count(tool: &mut Tool<'_>) -> Result<Output, String> {
         (false, true, 0 | 1) => text.len(),
         _ => return Ok(tool.lacks("only `wc -l` and `wc -c` are available here, for one file")),
     };
-    let name = tool.options.operands.first().map(|path| format!(" {path}")).unwrap_or_default();
+    let name = tool.options.operands.first().map_or_default(|path| format!(" {path}"));
     Ok(Output::of(&format!("{count}{name}\n")))
 }

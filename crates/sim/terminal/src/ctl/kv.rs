@@ -175,7 +175,7 @@ fn print(run: &mut Run<'_, '_>, format: Format, answer: &Answer) {
             .value("more", &reply.more)
             .value("count", &reply.count),
         (Reply::Put(reply), Format::Json) => Object::with(&reply.header)
-            .value("prev_kv", &reply.prev_kv.as_ref().map(json::pair).unwrap_or_default()),
+            .value("prev_kv", &reply.prev_kv.as_ref().map_or_default(json::pair)),
         (Reply::DeleteRange(reply), Format::Json) => Object::with(&reply.header)
             .value("deleted", &reply.deleted)
             .value("prev_kvs", &pairs(&reply.prev_kvs)),

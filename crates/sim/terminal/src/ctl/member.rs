@@ -12,7 +12,7 @@ use super::client::call;
 use super::{Format, Ran, Run, bad_arguments, error};
 
 fn members_json(header: &ResponseHeader, added: Option<&Member>, members: &[Member]) -> String {
-    let added = Object::with(header).value("member", &added.map(json::member).unwrap_or_default());
+    let added = Object::with(header).value("member", &added.map_or_default(json::member));
     added.value("members", &array(members.iter().map(json::member))).end()
 }
 

@@ -61,5 +61,5 @@ fn member_serves_from_another_machine_also_after_a_peer_restarts() {
 fn member_with_an_empty_log_rejoins_under_a_new_leader() {
     let mut session = Session::empty();
     assert_eq!(last_output(&mut session, NEW_LEADER), "k1\nv\nk2\nv\nk3\nv\nk4\nv\n");
-    assert!(session.world.lost_writes().is_empty());
+    assert_eq!(session.world.lost_writes(), []);
 }

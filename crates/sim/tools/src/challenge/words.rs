@@ -31,7 +31,7 @@ fn named(label: Phrase, server: Option<Node>, help: Phrase) -> Words {
 
 fn plain(line: &str, context: Context) -> Words {
     let verb = find_verb(context.engine, line.split(' ').next().unwrap_or_default());
-    (line.into(), line.into(), verb.map(|verb| verb.help.into()).unwrap_or_default())
+    (line.into(), line.into(), verb.map_or_default(|verb| verb.help.into()))
 }
 
 #[expect(clippy::wildcard_enum_match_arm, reason = "other faults are shown as commands")]

@@ -159,7 +159,7 @@ fn cluster_line(scenario: &Scenario) -> String {
 
 /// Splits a printed line at spaces, so a quoted argument may become several words.
 fn printed(scenario: &Scenario, line: usize) -> Vec<String> {
-    let text = action(&scenario.lines[line]).map(ToString::to_string).unwrap_or_default();
+    let text = action(&scenario.lines[line]).map_or_default(ToString::to_string);
     text.split(' ').map(str::to_owned).collect()
 }
 

@@ -92,7 +92,7 @@ impl WorkloadActions {
             } = &record.what
                 && self.clients.contains(client)
             {
-                let on = Some(Target::Node(*node)).filter(|_| *node != Node(1));
+                let on = (*node != Node(1)).then_some(Target::Node(*node));
                 Action::Client(ClientAction { on, command: (**command).clone() })
             } else if let TraceEvent::Booted(node, _) = &record.what
                 && self.starts_servers

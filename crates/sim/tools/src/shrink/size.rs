@@ -36,7 +36,7 @@ impl Size {
         Size {
             text: Text::of(scenario),
             seconds: ends_ns / SECOND_NS,
-            operations: u64::BITS - broke.operations.leading_zeros(),
+            operations: broke.operations.bit_width(),
             ends_ns,
             letters: lines.len(),
             lines,

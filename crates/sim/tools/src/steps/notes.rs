@@ -108,7 +108,7 @@ impl Placed<'_> {
         let cue = Cue {
             step: Some(stage.map_or(OnStep::Time, OnStep::Stage)),
             look: look.as_ref().map(highlight),
-            staging: look.as_ref().map(Look::staging).unwrap_or_default(),
+            staging: look.as_ref().map_or_default(Look::staging),
             ..Cue::default()
         };
         Line {

@@ -70,7 +70,7 @@ impl Steps {
             text,
             subject: title.subject.clone(),
             outcome,
-            tone: result.as_ref().map(tone).unwrap_or_default(),
+            tone: result.as_ref().map_or_default(tone),
             event: self.outcome(timeline, step.lines.start).map(|first| first.event),
             ..RunRow::default()
         }

@@ -58,12 +58,8 @@ pub(super) fn annotations(
             .flat_map(|from| world.up().map(move |to| (from, to)))
             .filter(|(from, to)| world.network().loses_appends(*from, *to))
             .collect(),
-        clients: activity
-            .map(|activity| clients(world, activity, &palette, is_guided))
-            .unwrap_or_default(),
-        tallies: activity
-            .map(|activity| tallies(world, activity, nodes, is_guided))
-            .unwrap_or_default(),
+        clients: activity.map_or_default(|activity| clients(world, activity, &palette, is_guided)),
+        tallies: activity.map_or_default(|activity| tallies(world, activity, nodes, is_guided)),
         flights: if world.narration().is_some() {
             super::diagram::flights(world)
         } else {

@@ -110,11 +110,5 @@ fn leases(world: &World) -> Vec<LeaseView> {
             keys: (excerpt(&first), count),
         }
     };
-    machine
-        .server()
-        .map(|server| server.leases(SHOWN))
-        .unwrap_or_default()
-        .into_iter()
-        .map(view)
-        .collect()
+    machine.server().map_or_default(|server| server.leases(SHOWN)).into_iter().map(view).collect()
 }

@@ -149,7 +149,7 @@ fn subject<'a>(world: &'a World, node: Node, query: &'a Query) -> Subject<'a> {
         flips: &[],
         power_cut: power_cut(world, machine).map(Arc::as_ref),
         now_ns: world.now_ns(),
-        levels: world.activity.as_ref().map(|past| past.storage.levels(node)).unwrap_or_default(),
+        levels: world.activity.as_ref().map_or_default(|past| past.storage.levels(node)),
         startup: None,
     }
 }

@@ -111,9 +111,9 @@ pub(super) fn inside(
     let server = machine.server().map(engine::Server::zookeeper);
     let view = server.map(|server| server.server().view());
     let inside = ZookeeperView {
-        tree: view.map(|view| state::tree(view, query)).unwrap_or_default(),
+        tree: view.map_or_default(|view| state::tree(view, query)),
         sessions: sessions::view(cluster),
-        snapshots: view.map(|view| state::snapshots(&machine.disk, view, log)).unwrap_or_default(),
+        snapshots: view.map_or_default(|view| state::snapshots(&machine.disk, view, log)),
         ensemble,
     };
     Inside::Zookeeper(inside)

@@ -66,7 +66,7 @@ impl fmt::Debug for PowerCut {
 impl StoragePast {
     /// Returns the sizes of a server's places.
     pub fn levels(&self, node: Node) -> Levels {
-        self.servers.get(&node).map(|past| past.levels).unwrap_or_default()
+        self.servers.get(&node).map_or_default(|past| past.levels)
     }
 
     /// Returns a server's disk around its last power cut.

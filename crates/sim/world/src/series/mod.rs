@@ -71,7 +71,7 @@ impl Default for Series {
 impl Series {
     /// Returns a server's samples, oldest first. Each holds until the next.
     pub fn samples(&self, node: Node) -> Vec<Sample> {
-        self.tracks.get(node.index()).map(Track::samples).unwrap_or_default()
+        self.tracks.get(node.index()).map_or_default(Track::samples)
     }
 
     /// Returns a server's newest sample.
@@ -88,7 +88,7 @@ impl Series {
 
     /// Returns what has brought down a server's sizes, oldest first. Frequent kinds are thinned.
     pub fn causes(&self, node: Node) -> Vec<Cause> {
-        self.causes.get(node.index()).map(Causes::all).unwrap_or_default()
+        self.causes.get(node.index()).map_or_default(Causes::all)
     }
 
     /// Returns the slowest writes of all clients, oldest first.
@@ -168,7 +168,7 @@ impl Series {
             let mut periods = track.iter().map(|sample| sample.at_ns / self.period_ns);
             let Some(mut last) = periods.next() else { continue };
             periods.for_each(|period| {
-                merged[(u64::BITS - (period ^ last).leading_zeros()) as usize] += 1;
+                merged[(period ^ last).bit_width() as usize] += 1;
                 last = period;
             });
         }

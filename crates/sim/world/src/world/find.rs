@@ -52,8 +52,7 @@ impl World {
     pub fn members(&self) -> Vec<Node> {
         let witness = self.witness().and_then(|witness| self.machine(witness).server());
         let mut members: Vec<Node> = witness
-            .map(|server| server.members())
-            .unwrap_or_default()
+            .map_or_default(|server| server.members())
             .into_iter()
             .map(|(node, _)| node)
             .collect();

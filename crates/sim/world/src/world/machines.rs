@@ -212,7 +212,7 @@ impl World {
     fn place_proposals(&mut self, node: Node, event: &ServerEvent) {
         if let Some(written) = self.trails.new_entries(event) {
             let server = self.machine(node).server();
-            let found = server.map(|server| server.proposals(written)).unwrap_or_default();
+            let found = server.map_or_default(|server| server.proposals(written));
             self.trails.place(&found);
         }
     }

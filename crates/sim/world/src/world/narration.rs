@@ -121,7 +121,7 @@ impl Narration {
         let is_between = self.times().take(number).last() != Some(now_ns);
         let question = stop.filter(|_| !is_between).and_then(|stop| stop.question.as_ref());
         let count = |length: usize| u32::try_from(length).expect("a scenario has few lines");
-        let meanwhile = |place| self.meanwhile(place).map(|it| it.1.clone()).unwrap_or_default();
+        let meanwhile = |place| self.meanwhile(place).map_or_default(|it| it.1.clone());
         let introduced = |stop: &Stop| Some((stop.staging.word.clone()?, stop.text.clone()));
         Some(NarrationView {
             title: title_in(heading, world.spec().context()).unwrap_or_default().trim().to_owned(),
@@ -129,17 +129,17 @@ impl Narration {
             number: count(number),
             is_between,
             of: count(self.stops.len()),
-            cause: number.checked_sub(1).map(meanwhile).unwrap_or_default(),
+            cause: number.checked_sub(1).map_or_default(meanwhile),
             meanwhile: meanwhile(number),
-            upcoming: self.stops.get(number).map(|next| next.text.clone()).unwrap_or_default(),
+            upcoming: self.stops.get(number).map_or_default(|next| next.text.clone()),
             look: stop
                 .and_then(|stop| Some(highlight_view(world, stop.look.as_ref()?, &stop.when))),
             staging: self.staging(number),
             message: stop.and_then(|stop| awaited_messages(world, &stop.when).next()),
             words: self.stops[..number].iter().map(introduced).collect(),
-            reasons: stop.map(|stop| stop.reasons.clone()).unwrap_or_default(),
+            reasons: stop.map_or_default(|stop| stop.reasons.clone()),
             right: question.and_then(|question| question.right),
-            answers: question.map(|question| question.answers.clone()).unwrap_or_default(),
+            answers: question.map_or_default(|question| question.answers.clone()),
             task: stop.and_then(|stop| stop.task.clone()),
             // The first step only announces the bug.
             fixed_from: (1..)

@@ -87,7 +87,7 @@ fn link_has_a_notice_if_it_was_made_with_other_disk_operations() {
     let notice = |engine: &str, setting: &str| {
         let scenario = Scenario::parse(&format!("cluster etcd {setting}")).expect("it is right");
         let link = Link { engine: engine.to_owned(), scenario, fingerprint: None, ..link() };
-        link.notice().map(phrase::Phrase::into_english).unwrap_or_default()
+        link.notice().map_or_default(phrase::Phrase::into_english)
     };
     assert!(notice("quorarium/0.8.0", "").ends_with("The replay may differ."));
     assert!(notice("quorarium/0.8.0", "upstream-io=false").ends_with("The replay may differ."));

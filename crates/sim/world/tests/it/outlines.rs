@@ -26,7 +26,7 @@ fn an_outline_has_the_terms_of_the_log_and_that_of_a_disk_what_the_next_start_re
             world.run_until(second * SECOND_NS);
             let outline = logs(&mut viewer, &world).remove(0);
             let server = world.machine(Node(1)).server().map(|it| it.etcd().server().view());
-            let entries = server.map(|view| view.entries(0..u64::MAX)).unwrap_or_default();
+            let entries = server.map_or_default(|view| view.entries(0..u64::MAX));
             assert!(entries.iter().all(|entry| outline.term(entry.index) == Some(entry.term)));
             let mut cut = world.clone();
             cut.perform(command("crash all"));

@@ -172,7 +172,7 @@ fn one_endless_line_is_read_in_no_time() {
     let words = "é ".repeat(LINE_BYTES_MAX / 3 - 20);
     let error = refused(&format!("put {words}"));
     assert_eq!((error.line, error.column), (2, 9));
-    assert!(refused(&"partition ".repeat(90_000)).column == 11);
+    assert_eq!(refused(&"partition ".repeat(90_000)).column, 11);
     assert!(
         refused(&format!("put {}", "'".repeat(900_001))).to_string().contains("unclosed quote")
     );

@@ -106,7 +106,7 @@ fn a_resumed_run_reaches_back_to_its_beginning() {
 
     let mut timeline = Timeline::new(world);
     assert_eq!(timeline.branch().first().event(), 0);
-    assert!(timeline.branch().marks().is_empty());
+    assert_eq!(timeline.branch().marks(), []);
     to(&mut timeline, 5_000);
     assert_eq!(timeline.shown().fingerprint(), first.fingerprint());
     assert!(timeline.past() == Past::Unchecked && timeline.branch().needs_disks());

@@ -14,7 +14,7 @@ fn campaign_wins_without_a_leader_and_is_ignored_within_the_lease() {
 fn campaign_starts_an_epoch_only_on_the_leader_of_an_ensemble() {
     let epoch = |line| {
         let world = played(&format!("cluster zookeeper nodes=3\n2s {line}"));
-        assert!(world.checks().results().violations().is_empty());
+        assert_eq!(world.checks().results().violations(), []);
         world.status(Node(1)).unwrap().term
     };
     assert_eq!(["campaign n1", "campaign leader"].map(epoch), [1, 2]);
@@ -126,7 +126,7 @@ fn autopurge_runs_at_its_interval_and_after_a_restart() {
                  2s load put key=a value=2B rate=10/s count=80\n15s {line}"
             ));
             assert_eq!(world.machine(Node(1)).server().unwrap().value(b"/a").unwrap(), b"80");
-            assert!(world.checks().results().violations().is_empty());
+            assert_eq!(world.checks().results().violations(), []);
             count_files(&world, sim::engine::zookeeper::LOG_DIR, "snapshot.")
         };
         assert!(kept("autopurge.purgeInterval=0", "reload") > 7);

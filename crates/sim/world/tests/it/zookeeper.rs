@@ -335,5 +335,5 @@ fn a_client_that_is_cut_off_keeps_its_session_until_the_timeout() {
         run_for(world, 12);
         assert_eq!(told(world, "get /worker"), found, "after {seconds} s");
     }
-    assert!(world.checks().results().violations().is_empty());
+    assert_eq!(world.checks().results().violations(), []);
 }

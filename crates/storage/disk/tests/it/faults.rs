@@ -140,7 +140,7 @@ fn a_wiped_disk_is_empty_and_its_store_forgets_the_pages() {
     disk.take_dirty();
     disk.spoil("/f", 0).unwrap();
     disk.wipe();
-    assert!(disk.list("/").unwrap().is_empty());
+    assert_eq!(disk.list("/").unwrap(), []);
     assert_eq!(disk.faults().unreadable.len(), 0);
     let dirty = disk.take_dirty();
     assert_eq!(dirty.pages.len(), 2);

@@ -149,8 +149,7 @@ fn pieces(map: &[u64], size: u64) -> io::Result<Vec<Range<u64>>> {
         ));
     }
     let (mut pieces, mut end, mut stored) = (Vec::new(), 0, 0);
-    for piece in numbers.chunks_exact(2) {
-        let (from, len) = (piece[0], piece[1]);
+    for &[from, len] in numbers.as_chunks().0 {
         let to = from.checked_add(len).filter(|to| from >= end && *to <= size);
         let Some(to) = to else {
             return refuse(format!(

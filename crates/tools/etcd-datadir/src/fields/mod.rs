@@ -187,9 +187,9 @@ fn piece_of(segment: &Segment, record: LogRecord) -> Piece {
         offset,
         length,
         kind: kind.to_owned(),
-        summary: record.request.map(|request| request.text.into()).unwrap_or_default(),
+        summary: record.request.map_or_default(|request| request.text.into()),
         damage: record.damage.map(|damage| damage.reason.into()),
-        fields: fields.map(|frame| record_fields(&frame, crc_ok)).unwrap_or_default(),
+        fields: fields.map_or_default(|frame| record_fields(&frame, crc_ok)),
         ..Piece::default()
     }
 }

@@ -21,7 +21,7 @@ impl Inspection {
             (text!("overview" => "Directory"), directory(self)),
             (text!("overview" => "Keys"), keys(self)),
             (text!("v2 keys"), self.v2_keys.iter().map(|path| v2_key(path)).collect()),
-            (text!("etcd's overview" => "WAL"), self.wal.as_ref().map(wal).unwrap_or_default()),
+            (text!("etcd's overview" => "WAL"), self.wal.as_ref().map_or_default(wal)),
             (
                 text!("overview" => "Members"),
                 list(self.members.as_deref().unwrap_or_default(), member),
@@ -30,17 +30,14 @@ impl Inspection {
                 text!("overview" => "Snapshots"),
                 list(self.snapshots.as_deref().unwrap_or_default(), snapshot),
             ),
-            (
-                text!("overview" => "Backend"),
-                self.backend.as_ref().map(backend).unwrap_or_default(),
-            ),
+            (text!("overview" => "Backend"), self.backend.as_ref().map_or_default(backend)),
         ];
-        topics.extend(self.space.as_ref().map(|space| space.largest(LARGEST)).unwrap_or_default());
+        topics.extend(self.space.as_ref().map_or_default(|space| space.largest(LARGEST)));
         let mut leases = list(self.alarms.as_deref().unwrap_or_default(), alarm);
         leases.extend(list(self.leases.as_deref().unwrap_or_default(), lease));
         topics.extend([
             (text!("Leases and alarms"), leases),
-            (text!("Users and roles"), self.auth.as_ref().map(auth).unwrap_or_default()),
+            (text!("Users and roles"), self.auth.as_ref().map_or_default(auth)),
             (text!("overview" => "Files"), list(&self.files, file)),
             (text!("Not shown"), list(&self.not_read, not_read)),
         ]);

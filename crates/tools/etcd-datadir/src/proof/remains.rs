@@ -88,7 +88,7 @@ impl Remains {
 
     /// An empty backend. It shares equal values with the file, so they need not fit in memory.
     pub(super) fn empty_backend(&self) -> FileBackend {
-        self.intact_tree().map(|tree| tree.backend.emptied()).unwrap_or_default()
+        self.intact_tree().map_or_default(|tree| tree.backend.emptied())
     }
 
     fn intact_tree(&self) -> Option<&Tree> {

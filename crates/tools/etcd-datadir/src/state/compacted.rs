@@ -44,7 +44,7 @@ fn made_again(directory: &DataDir, state: &State, keys: &Range) -> Option<State>
     let is_same = made.store().revision() == state.store().revision()
         && [0, state.store().compact_revision()].into_iter().all(|revision| {
             let keys = Range { revision, limit: 0, ..keys.clone() };
-            made.range(&keys).ok().is_some_and(|made| Ok(made) == state.range(&keys))
+            made.range(&keys).is_ok_and(|made| Ok(made) == state.range(&keys))
         });
     is_same.then_some(made)
 }

@@ -370,7 +370,7 @@ fn a_database_that_is_older_than_the_snapshot_is_the_cause() {
 #[test]
 fn a_snapshot_file_is_to_be_unpacked_and_a_wrong_digest_is_printed_as_etcdctl_does() {
     let saved = lone().directory().export(ExportAs::Snapshot, Vec::new()).unwrap().files.remove(0);
-    assert!(DataDir::from_files([saved.clone()]).unwrap().verify(None).warnings.is_empty());
+    assert_eq!(DataDir::from_files([saved.clone()]).unwrap().verify(None).warnings, [""; 0]);
     let packed = DataDir::from_files([saved.clone().packed()]).unwrap().verify(None);
     assert!(packed.warnings[0].ends_with("unpack it first"), "{:?}", packed.warnings);
     let zeros = changed(&saved, |bytes| {

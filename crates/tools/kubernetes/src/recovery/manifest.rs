@@ -82,7 +82,7 @@ impl Manifest {
             (rule.prepare)(&mut draft);
         }
         draft.remove_server_fields();
-        let lost = schema.map(|schema| fit(&mut draft.json, schema).removed).unwrap_or_default();
+        let lost = schema.map_or_default(|schema| fit(&mut draft.json, schema).removed);
         if !lost.is_empty() {
             let fields = lost.join(", ");
             draft.note(

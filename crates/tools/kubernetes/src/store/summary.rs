@@ -104,9 +104,9 @@ impl Catalog {
     fn shares(&self, by_kind: bool, by_namespace: bool) -> Vec<Share> {
         let mut shares: BTreeMap<[Option<&String>; 3], Share> = BTreeMap::new();
         for entry in self.entries() {
-            let resource = Some(&entry.id.resource).filter(|_| by_kind);
+            let resource = by_kind.then_some(&entry.id.resource);
             let (kind, group) = (resource.map(|it| &it.kind), resource.map(|it| &it.group));
-            let namespace = Some(&entry.id.namespace).filter(|_| by_namespace);
+            let namespace = by_namespace.then_some(&entry.id.namespace);
             let new = || Share {
                 kind: kind.cloned(),
                 group: group.cloned(),

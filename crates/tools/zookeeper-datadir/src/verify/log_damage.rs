@@ -106,7 +106,7 @@ fn at(record: &Record<'_>, end: &EndKind, number: usize) -> DamageAt {
     let Record { log, offset, length, .. } = record;
     let logged = readable(record);
     let what = logged.as_ref().map_or_else(String::new, |logged| {
-        let path = logged.txn.path().map(|path| format!(" {path}")).unwrap_or_default();
+        let path = logged.txn.path().map_or_default(|path| format!(" {path}"));
         format!(" {}{path}, zxid {}", logged.txn.name(), logged.header.zxid)
     });
     let place = (*offset, *length);

@@ -480,7 +480,7 @@ impl Possible {
 
 impl Now<'_> {
     fn playback(&self) -> Playback {
-        self.page.scene.as_ref().map(|scene| scene.playback).unwrap_or_default()
+        self.page.scene.as_ref().map_or_default(|scene| scene.playback)
     }
 
     fn event(&self) -> u64 {

@@ -59,7 +59,7 @@ mod tests {
         let all = parse(SITE);
         let after = |names: &[&str]| {
             let finished = names.iter().map(|name| (*name).to_owned()).collect();
-            unfinished(&all, &finished).map(|one| one.name.clone()).unwrap_or_default()
+            unfinished(&all, &finished).map_or_default(|one| one.name.clone())
         };
         assert_eq!([after(&[]), after(&["a", "c"])], ["a", "b"]);
         assert_eq!(

@@ -237,7 +237,7 @@ impl Inspected {
     /// Describes the selected record or page for a link.
     pub(crate) fn detail_id(&self) -> Option<String> {
         if let Some(position) = self.snapshot {
-            let byte = self.byte.map(|byte| format!(":{byte}")).unwrap_or_default();
+            let byte = self.byte.map_or_default(|byte| format!(":{byte}"));
             return Some(format!("snapshot:{position}{byte}"));
         }
         match (self.record, self.entry, self.page) {

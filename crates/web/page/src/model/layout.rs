@@ -150,7 +150,7 @@ impl Page {
     pub(super) fn watch_recovery(&mut self) {
         let test = self.scene.as_ref().and_then(|scene| scene.crash_test.clone());
         let cell = test.as_ref().and_then(|test| test.grid.cell(test.selected?));
-        self.navigation.verdict = cell.map(|cell| cell.sentence.clone()).unwrap_or_default();
+        self.navigation.verdict = cell.map_or_default(|cell| cell.sentence.clone());
         self.navigation.left_test = test.filter(|_| self.navigation.layout == Layout::Story);
         self.navigation.recovery = Recovery::Opening;
     }

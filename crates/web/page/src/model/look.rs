@@ -12,7 +12,7 @@ impl Page {
     pub(crate) fn look(&self) -> Look {
         let inspected = &self.inspected;
         let view = self.picture().filter(|view| *view != View::Inside);
-        let tab = Some(inspected.tab).filter(|_| view.is_none());
+        let tab = view.is_none().then_some(inspected.tab);
         let index = match tab {
             Some(tab) if tab == self.engine.snapshots() => inspected.snapshot,
             Some(Panel::Database) => inspected.page.and_then(|_| self.opened_page()),

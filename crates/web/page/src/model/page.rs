@@ -447,7 +447,7 @@ impl Page {
         }
         let (apart, rest): (Vec<Node>, Vec<Node>) =
             scene.nodes.iter().map(|one| one.node).partition(|node| self.marked.contains(node));
-        Some(format!("partition {} | {}", words(&apart), words(&rest))).filter(|_| !rest.is_empty())
+        (!rest.is_empty()).then(|| format!("partition {} | {}", words(&apart), words(&rest)))
     }
 
     /// Returns the selected message while it is in flight.

@@ -47,7 +47,7 @@ pub(crate) fn foot(actions: &Actions, page: &Page) -> Html {
     let is_playing = page.scene.as_ref().is_none_or(|scene| scene.playback.playing);
     let has_test = page.scene.as_ref().is_some_and(|scene| scene.crash_test.is_some());
     let tab = |drawer: Drawer| {
-        let next = Some(drawer).filter(|_| page.drawer != Some(drawer));
+        let next = (page.drawer != Some(drawer)).then_some(drawer);
         let state = broken.filter(|_| drawer == Drawer::Invariants).map(|broken| match broken {
             0 => within("b", "agreed", "✓"),
             _ if has_test => within("b", "broken", words::crash_test::violated_before(broken)),

@@ -37,7 +37,7 @@ pub(crate) fn EventLog(props: &Props) -> Html {
         let actions = actions.clone();
         Callback::from(move |press: KeyboardEvent| {
             let input = press.target_dyn_into::<HtmlInputElement>();
-            let text = input.map(|input| input.value()).unwrap_or_default();
+            let text = input.map_or_default(|input| input.value());
             if press.key() == "Enter" && !text.trim().is_empty() {
                 actions::time::find(&actions, &text);
             }

@@ -75,11 +75,7 @@ impl Cluster {
             voters: scene.logs.iter().filter(|log| log.is_voter).count(),
             focus: None,
             pointed: Vec::new(),
-            figure: scene
-                .narration
-                .as_ref()
-                .map(|story| story.staging.figure.clone())
-                .unwrap_or_default(),
+            figure: scene.narration.as_ref().map_or_default(|story| story.staging.figure.clone()),
         }
     }
 
@@ -114,7 +110,7 @@ impl Cluster {
         selected: Option<Node>,
         twin: Option<&Cluster>,
     ) -> Html {
-        let logs = [self.logs(), twin.map(Cluster::logs).unwrap_or_default()].concat();
+        let logs = [self.logs(), twin.map_or_default(Cluster::logs)].concat();
         let width = |column| {
             if self.figure.is_empty() { Width::of(&logs, column, self.focus) } else { Width::Entry }
         };

@@ -67,15 +67,15 @@ impl Props {
         let scene = page.scene.as_ref().filter(|_| !page.navigation.is_loading);
         let cluster = |scene| EngineText::of(page.engine).cluster(page.version.as_deref(), scene);
         Props {
-            layout: Some(page.navigation.layout)
-                .filter(|_| !page.reading.covers() && page.navigation.bare.is_some()),
+            layout: (!page.reading.covers() && page.navigation.bare.is_some())
+                .then_some(page.navigation.layout),
             cluster: scene
                 .map(|scene| cluster(scene.nodes.len() - scene.annotations.removed.len())),
             name: page.entry.as_ref().map(words::name),
             storage: page.storage.clone(),
             unsaved: page.unsaved.clone(),
             is_shared: page.is_shared(),
-            title: scene.and_then(ViewModel::title).map(words::story_title).unwrap_or_default(),
+            title: scene.and_then(ViewModel::title).map_or_default(words::story_title),
             place: (story::list(page), lesson_number(page)),
             kind: StoryKind {
                 is_run: page.reads_run()
@@ -84,7 +84,7 @@ impl Props {
                 is_challenge: page.challenge().is_some() || page.exercise().is_some(),
                 is_fixed: page.challenge().is_some_and(|it| it.is_fixed),
             },
-            bugs: scene.map(|scene| scene.bugs.clone()).unwrap_or_default(),
+            bugs: scene.map_or_default(|scene| scene.bugs.clone()),
             has_sources: page.sources.is_some(),
             theme: page.theme,
             possible: Possible::on(page),
@@ -231,7 +231,7 @@ fn badge(engine: &EngineText, bugs: &[String]) -> Html {
 
 fn cluster_menu(actions: &Actions, props: &Props, has_peers: bool) -> Html {
     let is_saved = !matches!(props.storage, Some(StorageStatus::InMemory { .. }));
-    let (state, why, class) = props.storage.as_ref().map(words::storage).unwrap_or_default();
+    let (state, why, class) = props.storage.as_ref().map_or_default(words::storage);
     let name = match &props.name {
         _ if props.is_shared => words::steps::SHARED_RUN.spoken(),
         _ if !is_saved => words::UNSAVED.spoken(),

@@ -79,7 +79,7 @@ pub(crate) fn sheet(kind: SheetKind) -> (&'static str, Text, &'static [Text]) {
 /// Writes a sentence about a table.
 pub(crate) fn remark(remark: Remark, values: &[Phrase]) -> String {
     let [first, second, third, fourth] =
-        [0, 1, 2, 3].map(|at| values.get(at).map(ToString::to_string).unwrap_or_default());
+        [0, 1, 2, 3].map(|at| values.get(at).map_or_default(ToString::to_string));
     match remark {
         Remark::Votes => said!(
             "{first} is in round {second} and votes for {third}. It has counted that vote from {fourth}."

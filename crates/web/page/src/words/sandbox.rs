@@ -108,7 +108,7 @@ mod tests {
         let mut sandbox = Sandbox::filled();
         sandbox.run(Method::Compact, [2, 0, 0]);
         let locals = sandbox.run(Method::Append, [index, count, 3]).locals;
-        let text = locals.map(append_branches).unwrap_or_default().concat();
+        let text = locals.map_or_default(append_branches).concat();
         text.split('`').skip(1).step_by(2).collect::<Vec<_>>().join("; ")
     }
 

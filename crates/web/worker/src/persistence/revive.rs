@@ -103,7 +103,7 @@ pub fn revive(stored: Stored) -> Result<Revived, ReviveError> {
     let backlog = Backlog::resumed(stored.slice, stored.loose, stored.lists, actions, notes);
     // Create the keeper first, so that it stores the reload action.
     let mut keeper = Keeper::new(backlog, &world);
-    let curves = || world.series().map(|_| Curves::of(&world)).unwrap_or_default();
+    let curves = || world.series().map_or_default(|_| Curves::of(&world));
     let original = if world.remembers_all() { Original::of(&world, curves) } else { None };
     reload(&mut world);
     let mut run = Run::new(world, true);

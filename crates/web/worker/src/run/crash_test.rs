@@ -146,7 +146,7 @@ impl Run {
             selected: run.map(|run| run.cell),
             is_chosen: chosen.is_some(),
             server: run.and_then(|run| run.server),
-            faults: run.map(|run| test.faults_of(run)).unwrap_or_default(),
+            faults: run.map_or_default(|run| test.faults_of(run)),
         }))
     }
 

@@ -85,9 +85,7 @@ impl Run {
             Original::Included => self.commentary().left_out_for_link(),
         };
         let bytes = match groups {
-            _ if commentary != Commentary::default() => {
-                postcard::to_vec(&(groups, commentary))
-            }
+            _ if commentary != Commentary::default() => postcard::to_vec(&(groups, commentary)),
             [] => return String::new(),
             _ => postcard::to_vec(groups),
         };

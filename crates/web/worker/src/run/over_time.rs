@@ -111,7 +111,7 @@ impl Run {
             curves: curves.view(node, world.spec()),
             dashed,
             now: shown.series().and_then(|series| series.last(node)?.sizes),
-            limits: server.map(self.engine().gauges.limits).unwrap_or_default(),
+            limits: server.map_or_default(self.engine().gauges.limits),
             lags: lags(shown),
             future_ns: future.map(|time| time.0),
             is_growing: self.is_growing(),

@@ -110,7 +110,7 @@ cluster etcd nodes=3 seed=1
         let text = last.scenario.as_deref().expect("the run breaks it");
         assert!(!text.contains("crash"), "it breaks before: {text}");
         assert!(last.fails_at.is_some_and(|event| event > 0), "{last:?}");
-        assert!(!all(text, Failure::Broken(Invariant::R7), Question::Cause)[0].moments.is_empty());
+        assert_ne!(all(text, Failure::Broken(Invariant::R7), Question::Cause)[0].moments, []);
     }
 
     #[test]

@@ -266,7 +266,7 @@ impl Shell {
         if self.number().is_some() {
             return self.entry.borrow().name.clone();
         }
-        self.session.borrow().as_ref().map(|session| session.name.clone()).unwrap_or_default()
+        self.session.borrow().as_ref().map_or_default(|session| session.name.clone())
     }
 
     /// Starts a new stored session, or an in-memory session if storage is unavailable. With `forgets`, it replaces the

@@ -121,14 +121,14 @@ impl StepList {
         let shown = here.clone().find(is_chosen).or_else(|| here.next());
         let number = shown.map_or(order.iter().filter(|it| it.is_lt()).count(), |at| at + 1);
         let count = |length: usize| u32::try_from(length).expect("a run has few notes");
-        let note = shown.map(|at| notes[at].note.clone()).unwrap_or_default();
+        let note = shown.map_or_default(|at| notes[at].note.clone());
         let (answers, right) = note.words.choices();
         Some(NarrationView {
             text: note.words.text,
             number: count(number),
             of: count(notes.len()),
             is_between: shown.is_none(),
-            staging: note.look.as_ref().map(Look::staging).unwrap_or_default(),
+            staging: note.look.as_ref().map_or_default(Look::staging),
             look: note.look.map(HighlightView::from),
             answers,
             right,

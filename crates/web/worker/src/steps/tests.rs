@@ -95,7 +95,7 @@ fn a_task_is_one_step_before_its_lines_are_entered_and_keeps_only_those_when_it_
     assert_eq!(bench.list.lines_ahead(&bench.player).len(), times.len() - 1);
 
     bench.list.end_task(&bench.player, &mut bench.journal);
-    assert!(bench.list.planned().is_empty());
+    assert_eq!(bench.list.planned(), []);
     assert_eq!(bench.journal.groups(bench.player.branch()).as_slice()[0].times, times[..1]);
 }
 

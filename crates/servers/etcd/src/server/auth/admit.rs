@@ -94,7 +94,7 @@ fn serve(
 ) -> Result<Option<Reply>, RequestError> {
     let TokenRequest { id, token, request, since_ns } = signed;
     let author = author(server, now_ns, &token);
-    server.auth.user = author.as_ref().map(|author| author.username.clone()).unwrap_or_default();
+    server.auth.user = author.as_ref().map_or_default(|author| author.username.clone());
     let read = |server: &mut Running, ask| {
         server.reads.push_known(Read { client: id, ask, since_ns }, 0);
         Ok(None)

@@ -633,7 +633,6 @@ fn compare_one(compare: &Compare, kv: &KeyValue) -> bool {
 #[cfg(test)]
 mod tests {
     use etcd::proto::etcdserverpb::InternalRaftRequest;
-    use prost::Message as _;
 
     use super::*;
 

@@ -368,7 +368,7 @@ impl Process for Server {
         let Some(lessor) = self.etcd.view().lessor() else { return Vec::new() };
         let leases = lessor.leases().take(most).filter_map(|(id, lease)| {
             let keys = (
-                lease.keys.iter().next().map(|key| key.to_vec()).unwrap_or_default(),
+                lease.keys.iter().next().map_or_default(|key| key.to_vec()),
                 lease.keys.len() as u64,
             );
             Some(Leased {

@@ -296,12 +296,12 @@ impl Flags for Settings {
     }
 
     fn printed(&self) -> Vec<(&'static str, String)> {
-        let time = |time_ns: Option<u64>| time_ns.map(print_time).unwrap_or_default();
+        let time = |time_ns: Option<u64>| time_ns.map_or_default(print_time);
         let count =
             Some(self.snapshot_count).filter(|count| *count != self.version.snapshot_count());
         vec![
             ("pre-vote", self.pre_vote.to_string()),
-            ("segment", self.segment_bytes.map(print_size).unwrap_or_default()),
+            ("segment", self.segment_bytes.map_or_default(print_size)),
             (
                 "version",
                 self.last_minor.map_or_else(
@@ -309,7 +309,7 @@ impl Flags for Settings {
                     |last| format!("3.{}..3.{last}", self.version.minor),
                 ),
             ),
-            ("snapshot-count", count.map(|count| count.to_string()).unwrap_or_default()),
+            ("snapshot-count", count.map_or_default(|count| count.to_string())),
             ("max-wals", self.max_wals.to_string()),
             ("max-snapshots", self.max_snapshots.to_string()),
             ("catch-up", self.catch_up_entries.to_string()),
@@ -328,13 +328,13 @@ impl Flags for Settings {
             ("compact-hash-check-time", time(self.compact_hash_check_ns)),
             ("watch-progress", print_time(self.watch_progress_ns)),
             ("lease-checkpoint", time(self.lease_checkpoint_ns)),
-            ("auto-compaction", self.auto_compaction.map(print_retention).unwrap_or_default()),
+            ("auto-compaction", self.auto_compaction.map_or_default(print_retention)),
             (
                 "auto-compaction-mode",
                 self.compaction_mode.map_or("", CompactionMode::name).to_owned(),
             ),
             ("auth-token", if self.has_auth { "simple" } else { "" }.to_owned()),
-            ("confirm-leases", self.confirms_leases.map(|one| one.to_string()).unwrap_or_default()),
+            ("confirm-leases", self.confirms_leases.map_or_default(|one| one.to_string())),
             ("max-txn-ops", self.limits.txn_ops.to_string()),
             ("max-request-bytes", print_size(self.limits.request_bytes as u64)),
             ("auth-token-ttl", print_time(self.limits.token_ttl_ns)),

@@ -316,8 +316,8 @@ impl Flags for Settings {
     }
 
     fn printed(&self) -> Vec<(&'static str, String)> {
-        let time = |ns: Option<u64>| ns.map(print_time).unwrap_or_default();
-        let flag = |flag: Option<bool>| flag.map(|flag| flag.to_string()).unwrap_or_default();
+        let time = |ns: Option<u64>| ns.map_or_default(print_time);
+        let flag = |flag: Option<bool>| flag.map_or_default(|flag| flag.to_string());
         vec![
             ("snapCount", self.snapshot_count.to_string()),
             ("snapSizeLimitInKb", (self.snapshot_log_bytes >> 10).to_string()),
@@ -340,7 +340,7 @@ impl Flags for Settings {
             ("reconfigEnabled", self.is_reconfig_enabled.to_string()),
             ("clientAddresses", flag(self.stores_client_addresses)),
             ("extendedTypesEnabled", flag(self.extended_types)),
-            ("startTime", self.start_time_ms.map(|ms| ms.to_string()).unwrap_or_default()),
+            ("startTime", self.start_time_ms.map_or_default(|ms| ms.to_string())),
             ("containerCheckInterval", time(self.container_check_ns)),
         ]
     }

@@ -39,9 +39,8 @@ fn appended(node: Node, LoggedWrite { label, index, term, .. }: &LoggedWrite) ->
 
 fn written(write @ Write { node, entry, .. }: &Write<'_>, view: View<'_>) -> StageView {
     let (state, first, last) = saved_with(entry.index, view);
-    let state = state
-        .map(|state| format!("term {}, commit {}", state.term, state.commit))
-        .unwrap_or_default();
+    let state =
+        state.map_or_default(|state| format!("term {}, commit {}", state.term, state.commit));
     write.written(say!("{node} has written {} to its WAL.", entry.label), true).calling(
         "WAL.Save",
         format!("HardState{{{state}}}, entries {first}..{last}"),

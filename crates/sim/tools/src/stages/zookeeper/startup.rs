@@ -98,7 +98,7 @@ fn loaded(node: Node, disk: &Disk, snapshot: Zxid) -> StageView {
         .at(&[Place::Snapshots, Place::State])
         .calling(
             "FileSnap.deserialize",
-            file.map(|(_, file)| file.name).unwrap_or_default(),
+            file.map_or_default(|(_, file)| file.name),
             say!("the newest file with a valid checksum"),
         )
 }

@@ -51,7 +51,7 @@ impl Steps {
                 rows.extend(self.left_out_rows(timeline, commentary, index));
                 row = self.compared(timeline, commentary, row);
                 let notes = self.key(index).and_then(|key| commentary.notes.get(&key));
-                row.notes = notes.map(|notes| notes.0.clone()).unwrap_or_default();
+                row.notes = notes.map_or_default(|notes| notes.0.clone());
                 let template = self.template(commentary, index);
                 row.mark = template.and_then(mark);
                 row.warning =

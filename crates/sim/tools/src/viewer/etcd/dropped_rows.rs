@@ -27,7 +27,7 @@ pub(super) fn stored(store: &Store<DiskBackend>, until: i64) -> Dropped {
 
 /// Returns those that were stored before the last commit.
 pub(super) fn stored_before(store: &Store<DiskBackend>, until: i64) -> Dropped {
-    store.backend().previous().map(|file| in_file(store, &file, until)).unwrap_or_default()
+    store.backend().previous().map_or_default(|file| in_file(store, &file, until))
 }
 
 fn in_file(store: &Store<DiskBackend>, file: &File, until: i64) -> Dropped {

@@ -46,7 +46,7 @@ fn inside(_: &mut Caches, machine: &Machine, query: &Query) -> Inside {
     let store = etcd.and_then(View::store);
     let looped = machine.server().filter(|_| query.has_loop);
     let inside = EtcdView {
-        turns: looped.map(|server| turns::view(server.etcd())).unwrap_or_default(),
+        turns: looped.map_or_default(|server| turns::view(server.etcd())),
         store: store.map_or_else(StoreView::default, |store| store::keys(store, query.keys)),
     };
     Inside::Etcd(inside)

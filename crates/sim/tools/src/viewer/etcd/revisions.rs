@@ -65,7 +65,7 @@ impl Cache {
                 .take()
                 .filter(|known| disk.is_reliable() && identity.extends(&known.identity));
             let mut revisions =
-                earlier.map(|known| Arc::unwrap_or_clone(known).revisions).unwrap_or_default();
+                earlier.map_or_default(|known| Arc::unwrap_or_clone(known).revisions);
             revisions.extend(revisions_after(
                 file,
                 revisions.last().map_or(0, |last| number(last.main)),

@@ -14,7 +14,7 @@ pub(super) fn view(server: &Server) -> LoopView {
     if let Some(newest) = turns.last_mut() {
         newest.has_ended = !view.is_syncing();
     }
-    let known = view.raft_status().map(|status| status.progress).unwrap_or_default();
+    let known = view.raft_status().map_or_default(|status| status.progress);
     let mut members = Vec::new();
     for member in view.cluster().iter().flat_map(|cluster| cluster.members()) {
         let (id, is_learner) = (member.id, member.is_learner);

@@ -162,7 +162,7 @@ fn remarks_on(
 fn learners_with(cluster: &ClusterState<'_>, own: PeerView<'_>) -> Vec<LearnerView> {
     let leads = |machine: &&Machine| Some(id(machine.node())) == own.leader();
     let leader = cluster.machines.iter().find(leads).and_then(peer);
-    leader.map(PeerView::learners).unwrap_or_default()
+    leader.map_or_default(PeerView::learners)
 }
 
 fn counted_votes(name: Phrase, peer: PeerView<'_>) -> Option<(Remark, Vec<Phrase>)> {
@@ -209,7 +209,7 @@ fn learners(leader: Option<(Node, PeerView<'_>)>) -> Sheet {
             if has_ack { plain(&learner.acknowledged) } else { plain(&"–") },
         ]
     };
-    let mut all = leader.map(|(_, peer)| peer.learners()).unwrap_or_default();
+    let mut all = leader.map_or_default(|(_, peer)| peer.learners());
     ordered::sort_by_key(&mut all, |learner| learner.id);
     let remarks = match leader {
         None => vec![(Remark::NoLeader, Vec::new())],

@@ -6,7 +6,7 @@ use super::finished;
 
 /// Returns what the first failing run of a sweep says.
 fn first_failure(cluster: &str, bug: Option<&str>, lines: &str) -> Option<String> {
-    let bug = bug.map(|bug| format!("0s bug {bug}\n")).unwrap_or_default();
+    let bug = bug.map_or_default(|bug| format!("0s bug {bug}\n"));
     let text = format!("cluster {cluster} nodes=1\n{bug}{}\n", lines.replace("; ", "\n"));
     let grid = finished(&text, &CrashOptions::default(), |_| {});
     grid.first_failure().and_then(|cell| grid.cell(cell)).map(|cell| cell.sentence.to_string())

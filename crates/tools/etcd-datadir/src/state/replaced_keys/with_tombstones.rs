@@ -43,7 +43,7 @@ pub(super) fn lost(
     let mut refusals = Refusals::of(backend, log)?;
     let mut later = LaterPuts::of(backend, left.revision);
     for entry in unloaded.load_each(known.get(end..).unwrap_or_default()) {
-        later.take(&v3_request(&entry).map(|request| Writes::of(*request)).unwrap_or_default());
+        later.take(&v3_request(&entry).map_or_default(|request| Writes::of(*request)));
     }
     let before = &mut unloaded.load_each(&log[..end]).rev();
     let (mut candidates, is_complete) = left.candidates(later, &mut refusals, before);

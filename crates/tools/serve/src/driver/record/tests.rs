@@ -148,7 +148,7 @@ fn a_run_that_outlasts_the_longest_scenario_ends_at_that_time() {
 fn an_unfinished_recording_replays_at_least_up_to_the_present() {
     let file = Scratch::new("unfinished");
     let (mut world, mut recorder) = start(&file, "cluster etcd nodes=1");
-    assert!(file.commands().is_empty());
+    assert_eq!(file.commands(), [""; 0]);
     for seconds in 3..30 {
         world.run_until(seconds * SECOND_NS);
         if seconds == 20 {

@@ -244,7 +244,7 @@ impl Page {
         if self.servers.len() != scene.nodes.len() {
             self.servers = Rc::new(scene.nodes.iter().map(|node| node.node).collect());
         }
-        let names = scene.server.as_ref().map(|depth| depth.inside.names()).unwrap_or_default();
+        let names = scene.server.as_ref().map_or_default(|depth| depth.inside.names());
         if !names.is_empty() && !self.keys.iter().eq(names.iter().copied()) {
             self.keys = Rc::new(names.into_iter().cloned().collect());
         }

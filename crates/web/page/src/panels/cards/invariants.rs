@@ -30,7 +30,7 @@ pub(crate) fn drawer(actions: &Actions, page: &Page, scene: &ViewModel) -> Html 
     }
     head.push(button("", words::SHOW_ALL, actions.changing(|| PageEvent::Open(Card::Promises))));
     let mut body =
-        vec![page.search.as_ref().map(|search| search::said(actions, search)).unwrap_or_default()];
+        vec![page.search.as_ref().map_or_default(|search| search::said(actions, search))];
     let unmet = scene
         .expectations
         .iter()

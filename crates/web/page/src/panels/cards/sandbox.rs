@@ -66,7 +66,7 @@ fn outcome(name: &str, call: &Call) -> Html {
     let has_failed = matches!(call.returned, Returned::Error(_) | Returned::TooLong);
     let class = if has_failed { "returned broken" } else { "returned" };
     let mut lines = vec![within("p", class, words::returned(name, &call.returned))];
-    let branches = call.locals.map(words::append_branches).unwrap_or_default();
+    let branches = call.locals.map_or_default(words::append_branches);
     lines.extend(branches.iter().map(|line| within("p", "", with_code(line))));
     if !call.removed.is_empty() {
         let cells = drawn(format!("<span> {}</span>", struck(&call.removed)));

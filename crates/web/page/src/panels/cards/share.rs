@@ -224,7 +224,7 @@ fn length(address: &str) -> Html {
 /// Draws the fields for the sender's words. `link` has the link and its title, and follows what is typed.
 fn caption(actions: &Actions, props: &Props, link: &UseStateHandle<(String, String)>) -> Html {
     let page = actions.page();
-    let heading = page.scene.as_ref().map(|scene| scene.heading.clone()).unwrap_or_default();
+    let heading = page.scene.as_ref().map_or_default(|scene| scene.heading.clone());
     let start =
         if page.narration().is_some() { words::FROM_FIRST_NOTE } else { words::FROM_BEGINNING };
     let (actions, made) = (actions.clone(), link.clone());

@@ -94,7 +94,7 @@ pub(crate) fn ClusterDiagram(props: &Props) -> Html {
     let controls = if let Purpose::Work(controls) = purpose { Some(&**controls) } else { None };
     let Annotations { clients, tallies, palette, .. } = &*scene.annotations;
     let has_labels = *purpose == Purpose::Welcome { has_labels: true };
-    let notes = staging.map(|it| notes::of(scene, &it.focus)).unwrap_or_default();
+    let notes = staging.map_or_default(|it| notes::of(scene, &it.focus));
     let has_client_bar = controls.is_some();
     // Beside the list of steps, the reply to an earlier step would look like the open step's.
     let is_seen = |one: &&ClientView| {
@@ -185,7 +185,7 @@ pub(crate) fn ClusterDiagram(props: &Props) -> Html {
                         nodes={scene.nodes.clone()}
                         annotations={scene.annotations.clone()}
                         selected={*selected}
-                        marked={controls.map(|controls| controls.marked.clone()).unwrap_or_default()}
+                        marked={controls.map_or_default(|controls| controls.marked.clone())}
                     />
                 </Moving>
             </div>

@@ -225,11 +225,7 @@ impl Motion {
             from: message.from,
             to: message.to,
             look: MessageStyle::of(message),
-            caption: message
-                .sign
-                .as_ref()
-                .map(|(_, caption)| caption.to_string())
-                .unwrap_or_default(),
+            caption: message.sign.as_ref().map_or_default(|(_, caption)| caption.to_string()),
             sent_ns: message.sent_ns,
             arrives_ns: message.arrives_ns,
             gone_ns: None,

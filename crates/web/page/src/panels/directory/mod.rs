@@ -264,8 +264,7 @@ fn open(actions: &Actions, directory: &Directory) -> Html {
         directory
             .kubernetes
             .as_ref()
-            .map(|it| kubernetes::tab(it, tab, &directory.object))
-            .unwrap_or_default()
+            .map_or_default(|it| kubernetes::tab(it, tab, &directory.object))
     };
     let choose = actions.clicking(|actions| actions.reader().dispatch(ReadingEvent::Choose));
     let all = actions.reader().has_choice().then(|| {

@@ -78,7 +78,7 @@ pub(super) fn PieceList(props: &Props) -> Html {
     };
     let open = {
         let pick = pick.clone();
-        let pieces = window.map.as_ref().map(|map| map.pieces.clone()).unwrap_or_default();
+        let pieces = window.map.as_ref().map_or_default(|map| map.pieces.clone());
         Callback::from(move |detail: Detail| {
             let Some(PagePick::Id(id)) = detail.page else { return };
             let Some(&(_, number)) = pieces.iter().rfind(|(page, _)| *page <= id) else { return };
@@ -151,7 +151,7 @@ pub(super) fn PieceList(props: &Props) -> Html {
 fn choice(files: &[String], chosen: &str, ask: &Callback<(String, Window)>) -> Html {
     let changed = ask.reform(|event: Event| {
         let select = event.target().and_then(|target| target.dyn_into::<HtmlSelectElement>().ok());
-        (select.map(|select| select.value()).unwrap_or_default(), BEGINNING)
+        (select.map_or_default(|select| select.value()), BEGINNING)
     });
     let option = |file: &String| {
         html! { <option value={file.clone()} selected={file == chosen}>{ file }</option> }

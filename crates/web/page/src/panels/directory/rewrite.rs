@@ -110,8 +110,7 @@ pub(super) fn Export(props: &Props) -> Html {
             event.prevent_default();
             if !is_busy {
                 let (until, bump_revision) = (typed(&until), typed(&bump));
-                let without =
-                    without.cast::<HtmlTextAreaElement>().map(|it| it.value()).unwrap_or_default();
+                let without = without.cast::<HtmlTextAreaElement>().map_or_default(|it| it.value());
                 reader.make(Rewrite::Export(ExportOptions {
                     is_snapshot,
                     until,

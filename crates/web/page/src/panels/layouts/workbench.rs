@@ -61,7 +61,7 @@ fn stage(page: &Page, motion: &SharedMotion) -> Html {
         <>
             { cover.unwrap_or_default() }
             <div class="play-cluster" hidden={is_hidden}>
-                { title.map(|props| html! { <RunTitle ..props /> }).unwrap_or_default() }
+                { title.map_or_default(|props| html! { <RunTitle ..props /> }) }
                 <Client ..client::Props::of(page) />
                 if !is_hidden {
                     { cluster_and_steps(page, motion) }
@@ -79,7 +79,7 @@ fn cluster_and_steps(page: &Page, motion: &SharedMotion) -> Html {
             } else {
                 { diagram(page, motion) }
             }
-            { steps::Props::of(page).map(|props| html! { <StepList ..props /> }).unwrap_or_default() }
+            { steps::Props::of(page).map_or_default(|props| html! { <StepList ..props /> }) }
         </>
     }
 }

@@ -136,11 +136,7 @@ fn value(lane: Lane, chart: &Chart, pointed_ns: Option<u64>) -> (String, String)
 fn knob(actions: &Actions, props: &Props, &(key, choices): &Setting) -> Html {
     let chart = &props.chart;
     let value_in = |settings: &[(String, String)]| {
-        settings
-            .iter()
-            .find(|(own, _)| own == key)
-            .map(|(_, value)| value.clone())
-            .unwrap_or_default()
+        settings.iter().find(|(own, _)| own == key).map_or_default(|(_, value)| value.clone())
     };
     let current = value_in(&chart.view.curves.settings);
     let dashed = chart.view.dashed.as_ref().map(|dashed| value_in(&dashed.curves.settings));

@@ -62,8 +62,8 @@ impl Props {
             form: has_form.then_some(page.over_time.load),
             is_story,
             has_settings: chart.view.can_change && !page.is_embedded && !page.reads_run(),
-            hidden: staging.map(|staging| staging.hide.clone()).unwrap_or_default(),
-            focused: staging.map(|staging| staging.focus.clone()).unwrap_or_default(),
+            hidden: staging.map_or_default(|staging| staging.hide.clone()),
+            focused: staging.map_or_default(|staging| staging.focus.clone()),
             chart: Rc::new(chart),
         })
     }

@@ -39,7 +39,7 @@ pub(super) fn Plot(&Props { lane, ref chart }: &Props) -> Html {
     };
     let own = cut(&view.curves, false);
     let inner = (lane == Lane::Database).then(|| cut(&view.curves, true));
-    let dashed = view.dashed.as_ref().map(|dashed| cut(&dashed.curves, false)).unwrap_or_default();
+    let dashed = view.dashed.as_ref().map_or_default(|dashed| cut(&dashed.curves, false));
     let highest = own.highest().unwrap_or_default();
     let peak = highest.1.max(dashed.highest().unwrap_or_default().1);
     let limit = limit(lane, chart, highest.0).filter(|(_, level)| peak > 0 && level / 2 <= peak);

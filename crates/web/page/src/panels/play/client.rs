@@ -130,7 +130,7 @@ pub(crate) fn Client(Props { stored, server, choices }: &Props) -> Html {
 }
 
 fn text(field: &NodeRef) -> String {
-    field.cast::<HtmlInputElement>().map(|field| field.value()).unwrap_or_default()
+    field.cast::<HtmlInputElement>().map_or_default(|field| field.value())
 }
 
 fn fill(field: &NodeRef, text: &str) {

@@ -83,7 +83,7 @@ impl Props {
             depth: page.depth().cloned(),
             inspected: page.inspected.clone(),
             logs,
-            writes: page.scene.as_ref().map(|scene| scene.writes.clone()).unwrap_or_default(),
+            writes: page.scene.as_ref().map_or_default(|scene| scene.writes.clone()),
             messages: messages::Props::of(page),
             storage: storage::Props::of(page),
             is_story: page.navigation.layout == Layout::Story,

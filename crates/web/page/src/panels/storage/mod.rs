@@ -148,7 +148,7 @@ fn places(page: &Page, node: Node) -> Vec<Place> {
     let stage = scene
         .and_then(|scene| scene.action.stage.as_ref())
         .filter(|(_, stage)| stage.node == Some(node));
-    stage.map(|(_, stage)| stage.places.clone()).unwrap_or_default()
+    stage.map_or_default(|(_, stage)| stage.places.clone())
 }
 
 /// Returns the box of a word in a story's `focus` clause.

@@ -70,9 +70,8 @@ impl Drawing<'_> {
         let cell_ems = if self.is_small { 3.8 } else { 7.4 };
         let room =
             (1..=12).take_while(|cells| f64::from(*cells) * cell_ems <= self.width * share).count();
-        let mut rows: Vec<Vec<Cell<'_>>> = (0..depth)
-            .map(|at| levels.get(at).map(|level| fold(level, room)).unwrap_or_default())
-            .collect();
+        let mut rows: Vec<Vec<Cell<'_>>> =
+            (0..depth).map(|at| levels.get(at).map_or_default(|level| fold(level, room))).collect();
         // A phone has room only for the changed path.
         for cells in rows.iter_mut().filter(|cells| room < 2 && cells.len() > 1 && !self.is_small) {
             cells.retain(|cell| !matches!(cell, Cell::Shared(_)));

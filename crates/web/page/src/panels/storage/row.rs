@@ -266,7 +266,7 @@ impl Row<'_> {
         }
         let value = match &tile.label {
             Some(_) if self.unit == Unit::Revisions => html! { <code>{ self.value(tile) }</code> },
-            label => label.as_ref().map(|label| code(&self.shown(label))).unwrap_or_default(),
+            label => label.as_ref().map_or_default(|label| code(&self.shown(label))),
         };
         html! {
             <>

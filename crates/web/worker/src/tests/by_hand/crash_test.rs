@@ -47,7 +47,7 @@ fn crash_test_leaves_the_cluster_unchanged_and_playing() {
     let frame = tab.frame();
     assert!(frame.crash_test.is_none() && frame.playback.playing);
     assert_eq!((tab.world().fingerprint(), tab.world().action_count()), (fingerprint, actions));
-    assert!(tab.world().skipped_syncs().is_empty());
+    assert_eq!(tab.world().skipped_syncs(), [""; 0]);
 }
 
 #[test]

@@ -435,7 +435,7 @@ fn link_cannot_make_a_step_run_for_days() {
     run.journal.groups_mut(BranchId(0)).insert(group);
     run.show_linked(&Caption::default());
     assert_eq!(tab.world().event(), 1_000);
-    assert!(!tab.frame().action.names.is_empty());
+    assert_ne!(tab.frame().action.names, [""; 0]);
 }
 
 #[test]

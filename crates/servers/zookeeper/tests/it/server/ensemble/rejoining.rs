@@ -101,7 +101,7 @@ fn a_stale_temporary_epoch_file_is_ignored_and_removed() {
     assert_eq!(peer(&lab, 1).current_epoch(), 1);
     overwrite(&mut lab, "currentEpoch", "0");
     lab.boot(1);
-    let reason = lab.machine(1).died_of.take().map(|fatal| fatal.reason).unwrap_or_default();
+    let reason = lab.machine(1).died_of.take().map_or_default(|fatal| fatal.reason);
     assert!(reason.contains("is older than the last zxid"), "no file has epoch 7: {reason:?}");
 }
 

@@ -135,7 +135,7 @@ impl ClusterStatus {
     }
 
     fn of(host: &dyn Host) -> ClusterStatus {
-        let members = host.newest_server().map(|server| server.members()).unwrap_or_default();
+        let members = host.newest_server().map_or_default(|server| server.members());
         ClusterStatus::new(host.machines(), members, host.leader())
     }
 

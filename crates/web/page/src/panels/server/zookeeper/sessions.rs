@@ -53,7 +53,7 @@ fn session(session: &SessionView, is_ensemble: bool, is_timed: bool) -> Vec<Html
         None => Html::default(),
     };
     let head = vec![
-        client.as_ref().map(words::session_client).unwrap_or_default().into(),
+        client.as_ref().map_or_default(words::session_client).into(),
         place,
         within("span", "quiet mono", format!("{id:#x}")),
     ];
