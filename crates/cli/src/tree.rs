@@ -92,7 +92,7 @@ fn describe(tree: &Tree, path: &str, node: &Node) -> String {
         Some(acl) if *acl == [Acl::world(Acl::ALL)] => String::new(),
         Some(acl) => format!("  {}", Acls(Some(acl))),
     };
-    let name = path.escape_debug();
+    let name = files::report::escaped(path);
     format!("{name}  {}  version {}{owner}{acl}", Data(node.data.as_deref()), node.stat.version)
 }
 
@@ -101,7 +101,7 @@ fn sizes(tree: &Tree, arguments: &Arguments, output: &mut Output) -> Result<(), 
         if arguments.json {
             output.json(&subtree)?;
         } else {
-            let name = subtree.path.escape_debug();
+            let name = files::report::escaped(&subtree.path);
             output.line(&format!(
                 "{:>12} bytes  {:>9} nodes  {name}",
                 subtree.bytes, subtree.nodes

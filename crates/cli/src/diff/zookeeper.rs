@@ -91,7 +91,7 @@ fn progress(first: &Side<'_>, second: &Side<'_>) -> [String; 2] {
 
 /// Formats a difference: `-` for only in PATH, `+` for only in OTHER, `~` for changed.
 fn describe(Difference { path, what }: &Difference) -> String {
-    let path = path.escape_debug();
+    let path = files::report::escaped(path);
     match what {
         Differs::First => format!("- {path}"),
         Differs::Second => format!("+ {path}"),

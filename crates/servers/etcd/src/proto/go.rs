@@ -37,15 +37,10 @@ fn quote_char(c: char, out: &mut String) {
         '\0'..='\x1f' | '\x7f' => {
             write!(out, "\\x{:02x}", u32::from(c)).expect("writing to a string");
         }
-        _ if is_printable(c) => out.push(c),
+        _ if files::report::is_printable(c) => out.push(c),
         ..='\u{ffff}' => write!(out, "\\u{:04x}", u32::from(c)).expect("writing to a string"),
         _ => write!(out, "\\U{:08x}", u32::from(c)).expect("writing to a string"),
     }
-}
-
-fn is_printable(c: char) -> bool {
-    // Go prints combining marks. `escape_debug` keeps them only after a base character, so prepend one.
-    c.is_ascii() || ['x', c].iter().collect::<String>().escape_debug().count() == 2
 }
 
 /// Nanoseconds since 1970 as Go prints a UTC time: `2026-11-20 11:27:22.782078238 +0000 UTC`.

@@ -214,6 +214,8 @@ impl Txn {
         const PATHS_MAX: usize = 10;
         let operations = if let Txn::Multi(all) = self { all } else { std::slice::from_ref(self) };
         let paths = operations.iter().filter_map(Txn::path).take(PATHS_MAX);
-        paths.fold(self.name().to_owned(), |text, path| format!("{text} {}", path.escape_debug()))
+        paths.fold(self.name().to_owned(), |text, path| {
+            format!("{text} {}", files::report::escaped(path))
+        })
     }
 }

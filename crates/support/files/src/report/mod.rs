@@ -22,7 +22,7 @@ pub use note::{Note, NoteKind};
 pub use overview::{Fact, Overview, Topic, fact};
 pub use piece::{Field, Piece};
 pub use proof::{Basis, Proof, Status, Through};
-pub use text::{excerpt, whole};
+pub use text::{escaped, excerpt, is_printable, whole};
 pub use verification::{
     Advice, Quorum, Remedy, RemedyKind, Served, Uncommitted, Verdict, Verification,
 };

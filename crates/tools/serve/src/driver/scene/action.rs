@@ -167,7 +167,7 @@ impl ClientAction {
     }
 
     pub(super) fn name(&self) -> String {
-        String::from_utf8_lossy(&self.key).escape_debug().take(100).collect()
+        files::report::escaped(&String::from_utf8_lossy(&self.key)).chars().take(100).collect()
     }
 }
 

@@ -64,7 +64,7 @@ fn parse(text: &str) -> Result<SceneSpec, String> {
 
 /// Quotes a word of the input for an error message.
 fn quoted(word: &str) -> String {
-    format!("`{}`", word.escape_debug().take(100).collect::<String>())
+    format!("`{}`", files::report::escaped(word).chars().take(100).collect::<String>())
 }
 
 impl SceneSpec {
@@ -103,7 +103,7 @@ impl SceneSpec {
     /// Describes what the scene waits for, such as `waiting until a client writes`.
     pub fn waiting(&self) -> String {
         let delay = (self.after_ns > 0).then(|| print_time(self.after_ns));
-        let key = self.key.as_ref().map(|key| format!(" (key={})", key.escape_debug()));
+        let key = self.key.as_ref().map(|key| format!(" (key={})", files::report::escaped(key)));
         let until = match self.scene.play {
             Play::Triggered { trigger, .. } => {
                 format!("a client {trigger}{}", key.unwrap_or_default())
