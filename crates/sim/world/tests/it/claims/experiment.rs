@@ -55,13 +55,18 @@ pub(super) fn confirms(claim: &Claim, event: u64, world_at: &dyn Fn(u64) -> Worl
             world.disk(*node).files().iter().any(|(_, file)| file.name == *name) == *is_so
         }
         Claim::DatabaseAt(node, transaction) => {
+            let path = format!("{}/db", sim::engine::etcd::SNAP_DIR);
+            let before = world.disk(*node);
             let mut world = copy(world);
             act(&mut world, "crash all");
             let disk = world.disk(*node);
-            let file = disk.open(&format!("{}/db", sim::engine::etcd::SNAP_DIR)).ok();
+            let file = disk.open(&path).ok();
+            let is_rename_undone =
+                !before.is_name_durable(&path) && file != before.open(&path).ok();
             let opened =
                 file.and_then(|file| bolt::Db::open(disk, file, bolt::DbOptions::default()).ok());
-            opened.is_some_and(|db| db.file().meta().transaction == *transaction)
+            opened
+                .is_some_and(|db| is_rename_undone || db.file().meta().transaction == *transaction)
         }
         Claim::NoQuorum => world.up().all(|node| {
             let verb =
