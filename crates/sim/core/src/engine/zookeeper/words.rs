@@ -86,7 +86,8 @@ pub fn settings(view: View<'_>, port: u16, connections_max: usize) -> String {
 
 /// What `mntr` prints at this time of the server's clock.
 pub fn monitor(view: View<'_>, now_ns: u64) -> String {
-    let (found, metrics) = (view.monitor(), view.peer().map_or_default(PeerView::metrics));
+    let found = view.monitor();
+    let metrics = view.peer().map_or_default(PeerView::metrics);
     let mut rows = vec![("zk_server_state", mode(view).to_owned())];
     rows.extend(view.peer().map(|peer| {
         let state = peer.state().name().to_ascii_lowercase();

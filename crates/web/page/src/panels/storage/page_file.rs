@@ -20,7 +20,8 @@ const PAGES_MIN: u64 = 16;
 const NAMED_WIDTH: f64 = 46.0;
 
 pub(super) fn draw(canvas: &Canvas<'_>, state: &Revisions, tree: &PageTree, is_open: bool) -> Html {
-    let (file, gauge) = (&tree.file, state.database.as_ref().map_or_default(|file| file.gauge));
+    let file = &tree.file;
+    let gauge = state.database.as_ref().map_or_default(|file| file.gauge);
     let quota = state
         .quota
         .filter(|quota| quota.is_small() || quota.bytes / 4 <= gauge.size)
