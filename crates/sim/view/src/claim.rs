@@ -66,8 +66,7 @@ pub enum Claim {
     },
     /// Whether the server has a file of this name.
     HasFile(Node, String, bool),
-    /// After a power cut, the server's database is undamaged, and is that of this transaction. If the file got its name
-    /// from a rename that is not yet durable, the file that it replaced can return instead.
+    /// After a power cut that keeps its name, the server's database is undamaged, and is that of this transaction.
     DatabaseAt(Node, u64),
     /// No write can commit.
     NoQuorum,

@@ -56,17 +56,19 @@ pub(super) fn confirms(claim: &Claim, event: u64, world_at: &dyn Fn(u64) -> Worl
         }
         Claim::DatabaseAt(node, transaction) => {
             let path = format!("{}/db", sim::engine::etcd::SNAP_DIR);
-            let before = world.disk(*node);
             let mut world = copy(world);
+            // The claim is about this file's pages. The power cut must not undo the rename that installed the file.
+            let disk = world.disk_mut(*node);
+            if !disk.is_name_durable(&path) {
+                let ticket = disk.sync_dir(sim::engine::etcd::SNAP_DIR).unwrap();
+                disk.complete(ticket);
+            }
             act(&mut world, "crash all");
             let disk = world.disk(*node);
             let file = disk.open(&path).ok();
-            let is_rename_undone =
-                !before.is_name_durable(&path) && file != before.open(&path).ok();
             let opened =
                 file.and_then(|file| bolt::Db::open(disk, file, bolt::DbOptions::default()).ok());
-            opened
-                .is_some_and(|db| is_rename_undone || db.file().meta().transaction == *transaction)
+            opened.is_some_and(|db| db.file().meta().transaction == *transaction)
         }
         Claim::NoQuorum => world.up().all(|node| {
             let verb =
