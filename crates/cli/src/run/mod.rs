@@ -247,6 +247,7 @@ fn simulate(
 ) -> Result<World, Failure> {
     let mut world = World::of_scenario(scenario);
     world.keep_series();
+    world.keep_last_event();
     let Some(long) = long else {
         world.run_scenario(scenario, until_ns, &mut |world| observer.take(world));
         return Ok(world);

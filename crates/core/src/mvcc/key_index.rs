@@ -37,6 +37,10 @@ impl Generation {
 
     /// Position of the newest revision whose main is at most `at`.
     fn newest_until(&self, at: i64) -> Option<usize> {
+        // Every put reads the newest revision. A search would wait for memory at each of its steps.
+        if self.last_main() <= at {
+            return self.revisions.len().checked_sub(1);
+        }
         self.revisions.partition_point(|revision| revision.main <= at).checked_sub(1)
     }
 

@@ -63,6 +63,9 @@ pub struct Disk {
     /// The number of allocated live pages.
     pub(crate) used_pages: u64,
     pub(crate) recent_changes: RecentChanges,
+    /// The number of changes to a directory, in either image.
+    pub(crate) name_changes: u64,
+    written_bytes: u64,
     pub(crate) next_file: u32,
     pub(crate) next_ticket: u64,
     pub(crate) journal: Journal,
@@ -88,6 +91,8 @@ impl Disk {
             durable_names: SharedMap::new(),
             used_pages: 0,
             recent_changes: RecentChanges::NONE,
+            name_changes: 0,
+            written_bytes: 0,
             next_file: ROOT.0 + 1,
             next_ticket: 1,
             journal: Journal::default(),
@@ -192,6 +197,7 @@ impl Disk {
             self.check_space()?;
         }
         self.wrote(file, offset, data.len());
+        self.written_bytes += data.len() as u64;
         let (touched, grew) = self.change_file(file, |target| {
             let len = target.live.len;
             (target.write(offset, data), target.live.len != len)
@@ -219,6 +225,11 @@ impl Disk {
     /// Returns the total size of the allocated live pages, in bytes.
     pub fn used_bytes(&self) -> u64 {
         self.used_pages * PAGE_BYTES as u64
+    }
+
+    /// Returns how many bytes were written since the disk was created or imported.
+    pub fn written_bytes(&self) -> u64 {
+        self.written_bytes
     }
 
     pub(crate) fn file(&self, file: FileId) -> Result<&File, DiskError> {

@@ -47,13 +47,15 @@ pub struct Dirty {
 pub(crate) struct Feed {
     pub(crate) pages: SharedSet<PageKey>,
     pub(crate) metadata: bool,
+    /// The page that was touched last. A log writes and syncs one page many times.
+    pub(crate) last: Option<PageKey>,
 }
 
 impl Feed {
     pub(crate) fn touch(&mut self, file: FileId, pages: impl IntoIterator<Item = u32>) {
         for key in pages.into_iter().map(|page| PageKey { file, page }) {
             // An insertion would copy a block that a clone shares.
-            if !self.pages.contains(&key) {
+            if self.last.replace(key) != Some(key) && !self.pages.contains(&key) {
                 self.pages.insert(key);
             }
         }

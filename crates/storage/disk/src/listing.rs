@@ -32,6 +32,11 @@ impl Disk {
         self.recent_changes.0[0].0
     }
 
+    /// Returns a number that increases when any path may have changed, live or durably. A power loss counts too.
+    pub fn name_changes(&self) -> u64 {
+        self.name_changes
+    }
+
     /// Returns the files whose name or length has changed since [`Disk::listing_changes`] was `known`, possibly more than
     /// once. Returns `None` if there were too many, or if a directory is among them.
     pub fn changed_files(&self, known: u64) -> Option<impl Iterator<Item = FileId>> {

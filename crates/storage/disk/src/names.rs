@@ -165,6 +165,7 @@ impl Disk {
     }
 
     pub(crate) fn directory_mut(&mut self, file: FileId) -> &mut Directory {
+        self.name_changes += 1;
         match self.inodes.get_mut(&file).map(Arc::make_mut) {
             Some(Inode::Directory(directory)) => directory,
             Some(Inode::File(_)) | None => panic!("inode {} is no directory", file.0),

@@ -123,6 +123,11 @@ impl Disk {
         std::mem::take(&mut self.issued)
     }
 
+    /// Like [`Disk::take_issued`], for the oldest of those tickets.
+    pub fn next_issued(&mut self) -> Option<Ticket> {
+        (!self.issued.is_empty()).then(|| self.issued.remove(0))
+    }
+
     /// Returns how many bytes a pending sync writes. Holes and directories count as nothing.
     pub fn sync_bytes(&self, ticket: Ticket) -> u64 {
         let Some(Sync::File { covers, .. }) = self.syncs.get(&ticket) else { return 0 };

@@ -40,6 +40,13 @@ impl<T> SharedList<T> {
         self.blocks.last()?.last()
     }
 
+    /// Returns the position of the first element for which `is_before` is false. It must be false for all later ones.
+    pub fn partition_point(&self, is_before: impl Fn(&T) -> bool) -> usize {
+        let block = self.blocks.partition_point(|block| is_before(&block[block.len() - 1]));
+        let within = self.blocks.get(block).map(|members| members.partition_point(is_before));
+        within.map_or(self.len(), |within| block * BLOCK + within)
+    }
+
     /// Iterates over the elements from first to last.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = &T> {
         self.blocks.iter().flat_map(|block| block.iter())
@@ -134,6 +141,8 @@ mod tests {
                 }
                 prop_assert_eq!(ours.len(), theirs.len());
                 prop_assert_eq!(ours.back(), theirs.last());
+                let positions: SharedList<usize> = (0..theirs.len()).collect();
+                prop_assert_eq!(positions.partition_point(|it| *it < number), number.min(theirs.len()));
             }
             held.push((ours, theirs));
             for (ours, theirs) in held {

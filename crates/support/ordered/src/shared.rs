@@ -107,6 +107,10 @@ impl<K: Ord, V> SharedMap<K, V> {
     where
         K: Borrow<Q>,
     {
+        // Numbers mostly count up, and the latest are looked up most.
+        if !std::mem::needs_drop::<K>() && self.firsts.last().is_some_and(|it| it.borrow() <= key) {
+            return self.firsts.len() - 1;
+        }
         search(&self.firsts, |first| first, key).unwrap_or_else(|next| next.saturating_sub(1))
     }
 

@@ -9,6 +9,11 @@ pub struct Writer {
 }
 
 impl Writer {
+    /// Creates a writer with room for this many bytes.
+    pub(crate) fn with_capacity(bytes: usize) -> Writer {
+        Writer { bytes: Vec::with_capacity(bytes) }
+    }
+
     /// Returns the encoded bytes.
     pub fn into_bytes(self) -> Vec<u8> {
         self.bytes

@@ -51,11 +51,13 @@ impl SnapshotWriter {
 
     /// Returns at least `bytes_min` bytes of nodes, or all that remain. Returns `None` after the last node.
     pub fn nodes(&mut self, tree: &Tree, bytes_min: usize) -> Option<Vec<u8>> {
-        let mut writer = Writer::default();
+        // The last node goes beyond the minimum.
+        let room = tree.approximate_bytes().min(bytes_min) * 2;
+        let mut writer = Writer::with_capacity(room);
         let from = self.last.clone();
         let from = from.as_deref().map_or(Bound::Unbounded, Bound::Excluded);
         for (path, node) in tree.nodes_from(from) {
-            self.last = Some(path.to_string());
+            path.clone_into(self.last.get_or_insert_default());
             if !self.follows_parent(path) {
                 continue;
             }

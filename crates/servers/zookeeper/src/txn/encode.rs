@@ -4,10 +4,13 @@ use super::{Create, CreateKind, DIGEST_VERSION, Logged, Txn};
 use crate::acl::Acl;
 use crate::jute::Writer;
 
+/// Most transactions fit into this size.
+const USUAL_BYTES: usize = 256;
+
 impl Logged {
     /// Returns the payload of the transaction's log record.
     pub fn encode(&self) -> Vec<u8> {
-        let mut writer = Writer::default();
+        let mut writer = Writer::with_capacity(USUAL_BYTES);
         let header = &self.header;
         writer.long(header.session).int(header.cxid).long(header.zxid.0).long(header.time);
         writer.int(self.txn.kind());

@@ -314,13 +314,13 @@ impl Machine {
         self.power = Power::Failed(Fatal::of(reason));
     }
 
-    /// Runs the process for one input.
-    pub fn step(&mut self, now_ns: u64, input: Input) -> Stepped {
+    /// Runs the process for one input. `effects` must be empty; it only lends its memory.
+    pub fn step(&mut self, now_ns: u64, input: Input, mut effects: Effects) -> Stepped {
         let Power::On(server) = &mut self.power else {
             unreachable!("{}: only a running process gets input", self.node);
         };
         self.shown_ns = self.shown_ns.max(self.clock.show(now_ns));
-        let mut effects = Effects { wants_decisions: self.wants_decisions, ..Effects::default() };
+        effects.wants_decisions = self.wants_decisions;
         let is_boot = matches!(input, Input::Boot);
         if self.operations.is_some() {
             self.disk.start_recording();

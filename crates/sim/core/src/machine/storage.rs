@@ -32,25 +32,16 @@ impl Machine {
         Some(format!("{}/{}", layout.log_dir, file.name))
     }
 
-    /// Returns the fsyncs issued since the last call, each with its duration.
-    pub fn issued(&mut self, spec: &ClusterSpec) -> Vec<(Ticket, u64)> {
-        let tickets = self.disk.take_issued();
-        if tickets.is_empty() {
-            return Vec::new();
+    /// Returns the next fsync that the process has issued, with its duration.
+    pub fn next_issued(&mut self, spec: &ClusterSpec) -> Option<(Ticket, u64)> {
+        let ticket = self.disk.next_issued()?;
+        self.syncs += 1;
+        let slow_ns = self.slow.draw(&mut self.disk_stream);
+        if slow_ns > 0 {
+            self.fired.insert("disk slow");
         }
-        self.syncs += u32::try_from(tickets.len()).unwrap_or(u32::MAX);
-        tickets
-            .into_iter()
-            .map(|ticket| {
-                let slow_ns = self.slow.draw(&mut self.disk_stream);
-                if slow_ns > 0 {
-                    self.fired.insert("disk slow");
-                }
-                let transfer_ns =
-                    spec.throughput.map_or(0, |it| it.takes_ns(self.disk.sync_bytes(ticket)));
-                (ticket, (self.disk_stream.within(spec.sync).max(transfer_ns) + slow_ns).max(1))
-            })
-            .collect()
+        let transfer_ns = spec.throughput.map_or(0, |it| it.takes_ns(self.disk.sync_bytes(ticket)));
+        Some((ticket, (self.disk_stream.within(spec.sync).max(transfer_ns) + slow_ns).max(1)))
     }
 
     /// Completes an fsync.

@@ -131,7 +131,12 @@ impl Load {
         if !self.has_text {
             return value_text(number, bytes);
         }
-        format!("{ITEM}{number}").chars().chain(std::iter::repeat('.')).take(bytes).collect()
+        let mut value = String::with_capacity(bytes);
+        value.push_str(ITEM);
+        value.push_str(&number.to_string());
+        value.push_str(&".".repeat(bytes.saturating_sub(value.len())));
+        value.truncate(bytes);
+        value
     }
 
     fn target(&self, host: &mut dyn Host) -> Option<Node> {

@@ -102,7 +102,9 @@ impl Transcript {
     /// Records the world's last event.
     pub fn take(&mut self, world: &World) {
         self.take_without_deliveries(world);
-        world.trace().of_event(world.event()).into_iter().for_each(|record| self.take_sent(record));
+        // An action is the first record of its event.
+        let records = world.trace().latest().take_while(|record| record.event == world.event());
+        records.last().into_iter().for_each(|record| self.take_sent(record));
         self.take_deliveries(world);
     }
 

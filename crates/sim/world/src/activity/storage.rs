@@ -37,6 +37,10 @@ struct ServerPast {
     failed_sync_ns: Option<u64>,
     /// The files when they were last measured.
     files: Arc<Vec<(String, DirEntry)>>,
+    /// The server's startups then, and its disk's changes of names.
+    listed: Option<(u32, u64)>,
+    /// The disk's changes of names and lengths then.
+    listing_changes: u64,
     /// The files that were missing at a measurement: its time, their path and their length.
     deleted: Vec<(u64, String, u64)>,
 }
@@ -102,6 +106,7 @@ impl StoragePast {
         let past = self.servers.get_or_default(machine.node());
         past.set_database(now_ns, (engine.database_bytes)(&before));
         past.note_deletions(now_ns, before.files());
+        past.listed = None;
         let cut = PowerCut { before, after: machine.disk.clone(), boots: machine.boots() };
         past.power_cut = Some(Arc::new(cut));
     }
@@ -140,7 +145,7 @@ impl StoragePast {
                 }
                 Medium::Files => {
                     past.set_database(now_ns, (engine.database_bytes)(&machine.disk));
-                    past.note_deletions(now_ns, machine.disk.files());
+                    past.follow_files(now_ns, machine);
                 }
             }
         }
@@ -156,6 +161,25 @@ impl ServerPast {
         } else {
             self.levels.log.clear();
             self.levels.state.clear();
+        }
+    }
+
+    /// Lists the files again only if a name has changed. A server that never purges has thousands.
+    fn follow_files(&mut self, now_ns: u64, machine: &Machine) {
+        let disk = &machine.disk;
+        // An operator can replace the disk of a server that is down.
+        let listed = machine.is_up().then(|| (machine.boots(), disk.name_changes()));
+        let changed = disk.changed_files(self.listing_changes);
+        self.listing_changes = disk.listing_changes();
+        let is_listed = std::mem::replace(&mut self.listed, listed) == listed && listed.is_some();
+        let Some(changed) = changed.filter(|_| is_listed) else {
+            return self.note_deletions(now_ns, disk.files());
+        };
+        for file in changed {
+            let mut entries = Arc::make_mut(&mut self.files).iter_mut().map(|(_, entry)| entry);
+            if let Some(entry) = entries.rfind(|entry| entry.file == file) {
+                entry.len = disk.len(file);
+            }
         }
     }
 

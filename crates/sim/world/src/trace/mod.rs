@@ -223,6 +223,8 @@ pub struct Trace {
 enum Keeps {
     /// The latest records.
     Records,
+    /// Only notable records, and those of the last event.
+    LastEvent,
     /// Only notable records and marks.
     Marks,
     Nothing,
@@ -247,12 +249,10 @@ impl Trace {
         self.notable.clear();
     }
 
-    /// Discards the latest records, but stores later ones.
-    pub(crate) fn forget_records(&mut self) {
-        self.chunks.truncate(1);
-        if let Some(chunk) = self.chunks.front_mut() {
-            Arc::make_mut(chunk).clear();
-        }
+    /// Stores only the records of the last event from now on.
+    pub(crate) fn keep_last_event(&mut self) {
+        self.keeps = Keeps::LastEvent;
+        self.chunks.clear();
     }
 
     /// Discards all but the last few records.
@@ -295,6 +295,12 @@ impl Trace {
             if !is_about_message(&record.what) {
                 return;
             }
+        }
+        if self.keeps == Keeps::LastEvent
+            && self.latest().next().is_some_and(|last| last.event < record.event)
+        {
+            self.chunks.truncate(1);
+            Arc::make_mut(&mut self.chunks[0]).clear();
         }
         let kept = if self.keeps == Keeps::Marks { MESSAGE_CHUNKS_KEPT } else { CHUNKS_KEPT };
         if self.chunks.back().is_none_or(|chunk| chunk.len() == CHUNK_RECORDS) {

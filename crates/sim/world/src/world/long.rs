@@ -18,6 +18,7 @@ impl World {
         until_ns: u64,
         observe: &mut dyn FnMut(&World),
     ) {
+        self.keep_last_event();
         let reserved = self.queue.reserve_lines();
         let mut schedule_next = |world: &mut World| {
             let Line { number: line, statement } = actions.next()?;
@@ -30,7 +31,6 @@ impl World {
         let mut waiting = schedule_next(self);
         self.run_to_end(outline, until_ns, &mut |world| {
             observe(world);
-            world.trace.forget_records();
             if waiting.is_some_and(|key| !world.queue.contains(key)) {
                 world.forget_recorded();
                 waiting = schedule_next(world);

@@ -142,7 +142,8 @@ impl World {
         let now_ns = self.now_ns;
         let Some(input) = self.machine_mut(node).take_in(input) else { return };
         self.checks.before_step(node, &input);
-        match self.machine_mut(node).step(now_ns, input) {
+        let effects = std::mem::take(&mut self.effects);
+        match self.machine_mut(node).step(now_ns, input, effects) {
             Stepped::Ran(effects) => {
                 self.checks.after_step(&self.machines[node.index()], &effects);
                 if let Some(meter) = &mut self.meter {
@@ -167,22 +168,21 @@ impl World {
     }
 
     /// Schedules a step's fsyncs, messages and responses as events.
-    fn take_effects(&mut self, node: Node, effects: Effects) {
-        for event in effects.trace {
+    fn take_effects(&mut self, node: Node, mut effects: Effects) {
+        for event in effects.trace.drain(..) {
             self.place_proposals(node, &event);
             self.record(TraceEvent::Reported(node, event));
         }
-        let (spec, now_ns) = (Arc::clone(&self.spec), self.now_ns);
         let boot = self.machine(node).boots();
-        for (ticket, takes_ns) in self.machine_mut(node).issued(&spec) {
-            let ends_ns = now_ns + takes_ns;
+        while let Some((ticket, takes_ns)) = self.machines[node.index()].next_issued(&self.spec) {
+            let ends_ns = self.now_ns + takes_ns;
             self.record(TraceEvent::SyncIssued(node, ticket, ends_ns));
             self.queue.push(ends_ns, Due::Synced { node, ticket, boot });
         }
-        for (to, message) in effects.messages {
+        for (to, message) in effects.messages.drain(..) {
             self.send(node, to, &message);
         }
-        for output in effects.to_clients {
+        for output in effects.to_clients.drain(..) {
             match output {
                 ClientOutput::Reply(request, answer) => self.take_reply(node, request, answer),
                 ClientOutput::Watch(stream, answer) => self.take_watch_answer(stream, answer),
@@ -191,6 +191,7 @@ impl World {
                 ClientOutput::Progress(_) => {}
             }
         }
+        self.effects = effects;
     }
 
     /// Shows the request traces what a server wrote just before it lost power. The run's trace never has these events.

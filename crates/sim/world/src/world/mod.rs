@@ -55,7 +55,7 @@ use crate::client::Clients;
 use crate::engine::ServerLogs;
 use crate::host::Host;
 use crate::judge::Judgement;
-use crate::machine::{Input, Machine, Start};
+use crate::machine::{Effects, Input, Machine, Start};
 use crate::network::Network;
 use crate::queue::{Due, Queue, Scheduled};
 use crate::scenario::{Action, ClusterSpec, FaultNames, Line, Scenario, Statement};
@@ -90,6 +90,8 @@ pub struct World {
     /// The servers' sizes over time, if someone may read them.
     meter: Option<Box<Meter>>,
     checks: Checks,
+    /// Empty between steps. It keeps its memory for the next one.
+    effects: Effects,
     bugs: Set<BugId>,
     /// The names of the fsyncs that are switched off.
     skipped_syncs: Vec<String>,
@@ -133,6 +135,7 @@ impl Clone for World {
             activity: self.activity.clone(),
             meter: self.meter.clone(),
             checks: self.checks.clone(),
+            effects: Effects::default(),
             bugs: self.bugs.clone(),
             skipped_syncs: self.skipped_syncs.clone(),
             next_action: self.next_action,
@@ -215,6 +218,7 @@ impl World {
             event: 0,
             queue,
             checks,
+            effects: Effects::default(),
             bugs: Set::new(),
             skipped_syncs: Vec::new(),
             machines,

@@ -163,6 +163,11 @@ impl World {
         self.narration.fall_silent();
     }
 
+    /// Stores only the trace records of the last event, for a caller that reads them after each event.
+    pub fn keep_last_event(&mut self) {
+        self.trace.keep_last_event();
+    }
+
     /// Prepares the world for a timeline, which needs marks, server startups and only the latest notable records.
     pub fn begin_timeline(&mut self) {
         self.trace.keep_marks();

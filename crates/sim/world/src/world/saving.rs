@@ -10,7 +10,7 @@ use crate::base::Node;
 use crate::client::Clients;
 use crate::head::{FORMAT, Head, HeadError, Outline};
 use crate::host::Host;
-use crate::machine::Machine;
+use crate::machine::{Effects, Machine};
 use crate::network::Network;
 use crate::queue::{Due, Queue};
 use crate::series::Meter;
@@ -97,6 +97,7 @@ impl World {
             event,
             queue,
             checks,
+            effects: Effects::default(),
             bugs: head.bugs,
             skipped_syncs: head.skipped_syncs,
             machines,

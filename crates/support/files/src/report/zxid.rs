@@ -50,13 +50,30 @@ impl fmt::Display for Zxid {
 
 impl Serialize for Zxid {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_str(self)
+        // A run's fingerprint has several zxids in each event, and `collect_str` would format each of them twice.
+        let mut text = [b'0'; 18];
+        let mut start = text.len();
+        let mut rest = self.0.cast_unsigned();
+        while rest > 0 || start == text.len() {
+            start -= 1;
+            text[start] = b"0123456789abcdef"[(rest & 15) as usize];
+            rest >>= 4;
+        }
+        text[start - 1] = b'x';
+        serializer.serialize_str(str::from_utf8(&text[start - 2..]).expect("hex digits are ASCII"))
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_zxid_is_serialized_as_it_is_printed() {
+        for zxid in [0, 1, 0x10, 0x2_0000_0052, i64::MAX, -1].map(Zxid) {
+            assert_eq!(serde_json::to_value(zxid).unwrap(), zxid.to_string());
+        }
+    }
 
     #[test]
     fn epoch_and_counter_are_the_halves() {

@@ -40,6 +40,8 @@ pub struct Server {
     nodes: u32,
     /// The `alarm disarm` commands in progress.
     disarms: Vec<Disarm>,
+    /// Empty between steps. It keeps its memory for the next one.
+    effects: EtcdEffects,
 }
 
 /// Creates a server that has not accessed its disk yet.
@@ -73,6 +75,7 @@ pub(super) fn start(
         machines,
         nodes: spec.nodes,
         disarms: Vec::new(),
+        effects: EtcdEffects::default(),
     }))
 }
 
@@ -145,7 +148,8 @@ impl Server {
     }
 
     /// Intercepts a response to `alarm disarm`, and returns the command's next request.
-    fn disarm(&mut self, own: &mut EtcdEffects) -> Option<EtcdInput> {
+    fn disarm(&mut self) -> Option<EtcdInput> {
+        let own = &mut self.effects;
         for at in 0..self.disarms.len() {
             let disarm = &mut self.disarms[at];
             let id = disarm.id();
@@ -155,21 +159,28 @@ impl Server {
                 return Some(EtcdInput::Request { id, request });
             }
             self.disarms.remove(at);
-            return self.disarm(own);
+            return self.disarm();
         }
         None
     }
 
-    fn effects(&self, mut from: EtcdEffects, effects: &mut Effects) {
-        for message in std::mem::take(&mut from.messages) {
+    fn convert_effects(&mut self, effects: &mut Effects) {
+        let mut messages = std::mem::take(&mut self.effects.messages);
+        for message in messages.drain(..) {
             // A member may be added before its machine is there.
             let Some(to) = self.node_of(message.to) else { continue };
             effects.messages.push((to, Message::Raft(Arc::new(message)).into()));
         }
-        effects.trace.extend(std::mem::take(&mut from.trace).into_iter().map(ServerEvent::Etcd));
-        if !from.is_empty() {
-            self.rarer_effects(from, effects);
+        effects.trace.extend(self.effects.trace.drain(..).map(ServerEvent::Etcd));
+        let replies = self.effects.replies.drain(..);
+        effects
+            .to_clients
+            .extend(replies.map(|(id, result)| ClientOutput::Reply(id.0, answer(result))));
+        if !self.effects.is_empty() {
+            let rarer = std::mem::take(&mut self.effects);
+            self.rarer_effects(rarer, effects);
         }
+        self.effects.messages = messages;
     }
 
     /// Converts the effects that most steps do not have.
@@ -192,10 +203,6 @@ impl Server {
         let to_machines =
             dials.chain(removed).filter_map(|(to, message)| Some((self.node_of(to)?, message)));
         effects.messages.extend(to_machines.map(|(to, message)| (to, message.into())));
-        let replies = from.replies.into_iter();
-        effects
-            .to_clients
-            .extend(replies.map(|(id, result)| ClientOutput::Reply(id.0, answer(result))));
         let ended = from.watch_ended.into_iter();
         effects
             .to_clients
@@ -252,14 +259,13 @@ impl Process for Server {
             return Ok(());
         }
         let mut input = Some(self.input(input));
-        let mut own = EtcdEffects::default();
-        own.wants_decisions = effects.wants_decisions;
+        self.effects.wants_decisions = effects.wants_decisions;
         let mut ended = Ok(());
         while let Some(next) = input.filter(|_| ended.is_ok()) {
-            ended = self.etcd.step(now_ns, next, disk, &mut own);
-            input = self.disarm(&mut own);
+            ended = self.etcd.step(now_ns, next, disk, &mut self.effects);
+            input = self.disarm();
         }
-        self.effects(own, effects);
+        self.convert_effects(effects);
         ended.map_err(|own| fatal(own.reason, &own.cause))
     }
 
@@ -474,7 +480,9 @@ mod tests {
     #[test]
     fn a_member_that_only_a_message_told_of_can_be_answered() {
         let etcd = EtcdServer::new(founder(&crate::scenario::ClusterSpec::default(), Node(1)), 1);
-        let mut server = Server { etcd, machines: Vec::new(), nodes: 3, disarms: Vec::new() };
+        let effects = EtcdEffects::default();
+        let mut server =
+            Server { etcd, machines: Vec::new(), nodes: 3, disarms: Vec::new(), effects };
         let mut hears = |msg_type, node| {
             let message = raft::Message { msg_type, from: 77, ..raft::Message::default() };
             server.note_sender(node, &Message::Raft(Arc::new(message)).into());

@@ -44,6 +44,9 @@ pub struct Server {
     clients: Clients,
     /// The client traffic of the last step, for the checks. It is not part of the trace.
     exchanges: Vec<Exchange>,
+    /// Both are empty between steps. They keep their memory for the next one.
+    inputs: VecDeque<ServerInput>,
+    effects: ServerEffects,
 }
 
 /// A message between a server and a client library, with the stream of its connection.
@@ -75,6 +78,8 @@ pub(super) fn start(
         zookeeper,
         clients: Clients::new(site.spec.nodes > 1),
         exchanges: Vec::new(),
+        inputs: VecDeque::new(),
+        effects: ServerEffects::default(),
     };
     engine::Server::Zookeeper(Box::new(server))
 }
@@ -117,35 +122,32 @@ impl Server {
         self.nodes == 1
     }
 
-    /// Converts a simulator input to server inputs.
-    fn inputs(
-        &mut self,
-        now_ns: u64,
-        input: Input,
-        effects: &mut Effects,
-    ) -> Result<Vec<ServerInput>, Fatal> {
-        Ok(match input {
-            Input::Boot => vec![ServerInput::Boot],
-            Input::Campaign => vec![ServerInput::Campaign],
-            Input::Snapshot => vec![ServerInput::Snapshot],
-            Input::Tick | Input::Timers if self.is_standalone() => self.clients.pings(now_ns),
-            Input::Tick | Input::Timers => vec![ServerInput::Timer],
-            Input::Synced(ticket) => vec![ServerInput::Synced(ticket)],
-            Input::SyncFailed(ticket, error) => vec![ServerInput::SyncFailed(ticket, error)],
+    /// Converts a simulator input to server inputs, and queues them.
+    fn queue(&mut self, now_ns: u64, input: Input, effects: &mut Effects) -> Result<(), Fatal> {
+        let is_standalone = self.is_standalone();
+        let inputs = &mut self.inputs;
+        match input {
+            Input::Boot => inputs.push_back(ServerInput::Boot),
+            Input::Campaign => inputs.push_back(ServerInput::Campaign),
+            Input::Snapshot => inputs.push_back(ServerInput::Snapshot),
+            Input::Tick | Input::Timers if is_standalone => {
+                inputs.extend(self.clients.pings(now_ns));
+            }
+            Input::Tick | Input::Timers => inputs.push_back(ServerInput::Timer),
+            Input::Synced(ticket) => inputs.push_back(ServerInput::Synced(ticket)),
+            Input::SyncFailed(ticket, error) => {
+                inputs.push_back(ServerInput::SyncFailed(ticket, error));
+            }
             Input::Stop => return Err(Fatal::signal(TERMINATED)),
             Input::Request { id, client, command } => {
-                if let Some(text) =
-                    words::answer(self.zookeeper.view(), now_ns, &command.zookeeper().ask)
-                {
-                    reply(effects, id, None, Reply::Text(text));
-                    return Ok(Vec::new());
+                match words::answer(self.zookeeper.view(), now_ns, &command.zookeeper().ask) {
+                    Some(text) => reply(effects, id, None, Reply::Text(text)),
+                    None => {
+                        inputs.extend(self.clients.request(now_ns, client, id, command, effects));
+                    }
                 }
-                self.clients.request(now_ns, client, id, command, effects).into_iter().collect()
             }
-            Input::GaveUp(request) => {
-                self.clients.cancel(request);
-                Vec::new()
-            }
+            Input::GaveUp(request) => self.clients.cancel(request),
             // The server does not accept connections yet. The client retries, and its requests wait.
             Input::Watch { stream, payload: StreamInput::OpenSession { .. } }
                 if self.zookeeper.view().phase() != Phase::Serving =>
@@ -153,16 +155,16 @@ impl Server {
                 effects
                     .to_clients
                     .push(ClientOutput::WatchEnded(stream, engine::ClientError::ConnectionLoss));
-                Vec::new()
             }
             Input::Watch { stream, payload } => {
-                self.clients.stream_input(now_ns, stream, payload, effects)
+                inputs.extend(self.clients.stream_input(now_ns, stream, payload, effects));
             }
             Input::Message(Message::Zookeeper(super::Message { from, segment, .. })) => {
-                vec![ServerInput::Peer { from: from.0.into(), segment }]
+                inputs.push_back(ServerInput::Peer { from: from.0.into(), segment });
             }
-            Input::Message(_) | Input::Unreachable(_) => Vec::new(),
-        })
+            Input::Message(_) | Input::Unreachable(_) => {}
+        }
+        Ok(())
     }
 }
 
@@ -175,35 +177,29 @@ impl Process for Server {
         effects: &mut Effects,
     ) -> Result<(), Fatal> {
         self.exchanges.clear();
-        let mut inputs = VecDeque::from(self.inputs(now_ns, input, effects)?);
-        while let Some(input) = inputs.pop_front() {
+        self.queue(now_ns, input, effects)?;
+        let mut own = std::mem::take(&mut self.effects);
+        own.wants_decisions = effects.wants_decisions;
+        while let Some(input) = self.inputs.pop_front() {
             self.clients.note_xid(&input, effects);
             self.note_received(&input);
-            let mut own = ServerEffects {
-                wants_decisions: effects.wants_decisions,
-                ..ServerEffects::default()
-            };
             let result = self.zookeeper.step(now_ns, input, disk, &mut own);
             result.map_err(|own| Fatal {
                 blames: blames(&own.cause, disk),
                 place: place(&own.cause),
                 reason: own.reason,
             })?;
-            for event in own.trace {
+            for event in own.trace.drain(..) {
                 self.report(event, effects);
             }
-            self.send(own.segments, effects);
+            self.send(&mut own.segments, effects);
             self.note_sent(&own.messages);
-            for (ConnectionId(stream), message) in own.messages {
-                inputs.extend(self.clients.receive(
-                    self.zookeeper.view(),
-                    stream,
-                    message,
-                    now_ns,
-                    effects,
-                ));
+            for (ConnectionId(stream), message) in own.messages.drain(..) {
+                let view = self.zookeeper.view();
+                self.inputs.extend(self.clients.receive(view, stream, message, now_ns, effects));
             }
         }
+        self.effects = own;
         Ok(())
     }
 
@@ -302,8 +298,8 @@ impl Server {
     }
 
     /// A server that has no machine never responds.
-    fn send(&self, segments: Vec<(ServerId, Segment)>, effects: &mut Effects) {
-        for (to, segment) in segments {
+    fn send(&self, segments: &mut Vec<(ServerId, Segment)>, effects: &mut Effects) {
+        for (to, segment) in segments.drain(..) {
             if let Some(to) = machine_of(to, self.nodes) {
                 effects.messages.push((to, super::Message { from: self.node, to, segment }.into()));
             }

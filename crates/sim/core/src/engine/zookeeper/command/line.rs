@@ -11,7 +11,8 @@ use crate::scenario::word::quoted;
 /// Traces and saved metadata store a command as its scenario line.
 impl Serialize for Command {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_str(self)
+        // With `collect_str`, postcard would quote the data twice.
+        serializer.serialize_str(&self.to_string())
     }
 }
 
