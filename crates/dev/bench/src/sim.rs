@@ -160,7 +160,7 @@ fn linearizability(case: &str, effort: Effort) -> Measurement {
         let key = u32::try_from(random >> 33).expect("31 bits") % 10;
         let value = &mut values[key as usize];
         let branch = if random >> 63 == 0 {
-            *value = u32::try_from(number + 1).expect("below 10,001");
+            *value = number + 1;
             Branch::write(key, *value)
         } else {
             Branch::read(key, *value)

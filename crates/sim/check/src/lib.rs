@@ -21,6 +21,7 @@ pub mod etcd;
 mod history;
 mod inputs;
 pub mod linearizability;
+mod log_file;
 mod loss;
 mod origin;
 mod past;
@@ -62,7 +63,7 @@ pub trait Checker {
     /// The cluster began with an empty store and [given logs](sim_core::scenario::GivenLog).
     fn begun_with_logs(&mut self) {}
 
-    /// Limits the number of remembered log entries.
+    /// Limits the number of remembered log entries, and of operations in a window of the history.
     fn remember_entries(&mut self, _entries: u64) {}
 
     /// Attributes all following reports to this event.

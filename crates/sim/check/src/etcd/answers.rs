@@ -58,7 +58,7 @@ impl Answer<'_> {
     /// Records `kvs` as the complete contents of a range.
     fn range(&mut self, key: &Bytes, range_end: &Bytes, kvs: &[KeyValue]) {
         for kv in kvs {
-            let (key, value) = (self.names.key(&kv.key), self.names.value(&kv.value));
+            let (key, value) = (self.names.key(&kv.key), Names::value(&kv.value));
             self.see(key, Sees::Is(value));
         }
         for key in self.names.in_range(key, range_end) {
@@ -130,7 +130,7 @@ mod tests {
         let (keys, values) = (["a", "b"], ["1", "2"]);
         let mut names = Names::default();
         let keys = keys.map(|key| (names.key(&key.into()), key));
-        let values = values.map(|value| (names.value(&value.into()), value));
+        let values = values.map(|value| (Names::value(&value.into()), value));
         let all = observations(&mut names, request, Some(reply));
         let words = |(key, sees): &(Key, Sees)| {
             let Sees::Is(value) = sees else { panic!("it tells no more than {sees:?} of {key}") };

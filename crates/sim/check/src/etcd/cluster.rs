@@ -66,7 +66,7 @@ impl Cluster {
     }
 
     pub(super) fn stepped(&mut self, step: &Step<'_>, results: &mut CheckResults) {
-        let Some(changes) = self.facts.follow(step) else { return };
+        let Some(changes) = self.facts.follow(step, results.now_ns) else { return };
         if let Some(why) = changes.lost {
             for invariant in invariants().into_iter().filter(|invariant| needs_replay(*invariant)) {
                 results.inconclusive(invariant, why.into());

@@ -4,8 +4,8 @@ use disk::Disk;
 use etcd::request::{Request, WatchCreate, WatchResponse};
 use etcd::server::ServerEvent as EtcdEvent;
 use sim_core::base::Node;
-use sim_core::engine::ServerEvent;
-use sim_core::engine::etcd::{Command, Message};
+use sim_core::engine::etcd::{Command, Message, call};
+use sim_core::engine::{self, ServerEvent};
 use sim_core::machine::{Answer, Effects, Fatal, Machine};
 
 use super::facts::{Facts, StepChanges};
@@ -129,4 +129,10 @@ pub(super) struct Ended<'a> {
     /// When the client sent the request.
     pub(super) started_ns: u64,
     pub(super) answer: &'a Answer,
+}
+
+/// Converts a command to its request, for a check that ignores puts. The conversion would copy their values.
+pub(super) fn call_unless_put(command: &engine::Command) -> Option<Request> {
+    let command = command.etcd();
+    if matches!(command, Command::Put(_)) { None } else { call(command) }
 }

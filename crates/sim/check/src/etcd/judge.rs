@@ -56,10 +56,10 @@ impl Checks {
         }
     }
 
-    /// Returns the term of the entry that a leader of a server's history has committed at an index, if it is still
-    /// remembered.
+    /// Returns the term of the entry that a leader of a server's history has committed at an index, if it is known.
     pub fn committed_term(&self, node: Node, index: u64) -> Option<u64> {
-        Some(self.of(node).facts.shadows.committed.term(index)).filter(|term| *term > 0)
+        let shadows = &self.of(node).facts.shadows;
+        shadows.term(&shadows.committed, index)
     }
 
     pub(super) fn of(&self, node: Node) -> &Cluster {
@@ -153,7 +153,10 @@ impl Checker for Checks {
     }
 
     fn remember_entries(&mut self, entries: u64) {
-        self.clusters.values_mut().for_each(|cluster| cluster.facts.entries_kept = entries);
+        for cluster in self.clusters.values_mut() {
+            cluster.facts.entries_kept = entries;
+            cluster.every.history.limit_window(entries);
+        }
     }
 
     // ---- machines ----
@@ -418,7 +421,8 @@ impl Checker for Checks {
 
     /// The term of a server's entry at an index. For a server that is down, uses its last known log.
     fn term_of(&self, node: Node, index: u64) -> Option<u64> {
-        Some(self.of(node).facts.shadows.of(node).log.term(index)).filter(|term| *term > 0)
+        let shadows = &self.of(node).facts.shadows;
+        shadows.term(&shadows.of(node).log, index)
     }
 
     fn took_effect(&self, request: u64) -> bool {

@@ -12,13 +12,13 @@ use ordered::{Map, SharedMap, SharedSet};
 use phrase::say;
 use sim_core::base::{Node, SECOND_NS};
 use sim_core::engine::AnswerBody;
-use sim_core::engine::etcd::call;
 use sim_core::invariant::Invariant;
 
 use super::facts::model::{Checkpoints, Model};
 use super::facts::replay::{IndexedEffect, Replayed};
 use super::facts::shadow::{Shadow, view};
 use super::facts::{Facts, StepChanges};
+use super::group::call_unless_put;
 use super::{Answered, Check, Ended, FaultFreeServers, RequestSent, Step};
 use crate::CheckResults;
 
@@ -100,7 +100,7 @@ impl Check for Leases {
 
     fn asked(&mut self, facts: &Facts, asked: &RequestSent<'_>) {
         self.asked.insert(asked.request, facts.replay.last_index());
-        if let Some(Request::LeaseKeepAlive { id }) = call(asked.command.etcd()) {
+        if let Some(Request::LeaseKeepAlive { id }) = call_unless_put(asked.command) {
             let known = facts.replay.model.checkpoints().get(&id);
             self.kept.insert(id, known.map_or(0, |known| known.count));
         }

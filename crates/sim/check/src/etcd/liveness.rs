@@ -16,7 +16,7 @@ use etcd::server::ServerEvent as EtcdEvent;
 use ordered::Set;
 use phrase::{Phrase, say};
 use sim_core::base::Node;
-use sim_core::engine::etcd::{Command, call};
+use sim_core::engine::etcd::Command;
 use sim_core::engine::{AnswerBody, ClientError};
 use sim_core::fault::PATIENCE_ELECTIONS;
 use sim_core::invariant::Invariant;
@@ -24,6 +24,7 @@ use sim_core::machine::Certainty;
 
 use super::facts::shadow::{Shadow, Shadows};
 use super::facts::{Facts, StepChanges};
+use super::group::call_unless_put;
 use super::{Check, Ended, FaultFreeServers, RequestSent, Step};
 use crate::CheckResults;
 
@@ -102,7 +103,7 @@ impl Check for Liveness {
     }
 
     fn asked(&mut self, _: &Facts, asked: &RequestSent<'_>) {
-        if matches!(call(asked.command.etcd()), Some(Request::MoveLeader { .. })) {
+        if matches!(call_unless_put(asked.command), Some(Request::MoveLeader { .. })) {
             self.disturbed();
         }
     }

@@ -27,6 +27,8 @@ mod explain;
 mod facts;
 mod group;
 mod history;
+#[cfg(test)]
+mod history_tests;
 mod judge;
 mod leadership;
 mod lease;

@@ -6,8 +6,13 @@
 //!
 //! If a key gets the same value twice, that value no longer identifies a revision, so a comparison with it is left out.
 //! The same holds for all values of a key that a put with `ignore_value` names. Such a put writes nothing.
+//!
+//! A key's number is valid in one window. A value's number is its hash, so that it is valid in all.
 
-use ordered::{Map, Set};
+use std::ops::Bound;
+
+use ordered::{Set, SharedMap};
+use xxhash_rust::xxh3::xxh3_64;
 
 use bytes::Bytes;
 use etcd::request::{
@@ -16,30 +21,49 @@ use etcd::request::{
 };
 
 use super::answers;
+use crate::history::Past;
 use crate::linearizability::{Branch, Key, Sees, Value};
 
 /// Numbers for keys and values.
 #[derive(Default)]
 pub(super) struct Names {
-    keys: Map<Bytes, Key>,
-    values: Map<Bytes, Value>,
+    /// The keys of earlier windows.
+    past: Past,
+    keys: SharedMap<Bytes, Key>,
     /// The value of a key's revision.
-    revisions: Map<(Key, i64), Value>,
+    revisions: SharedMap<(Key, i64), Value>,
     /// How many puts write each value to each key.
-    puts: Map<(Key, i64), u32>,
+    puts: SharedMap<(Key, Value), usize>,
     /// The keys of puts with `ignore_value`.
     kept: Set<Key>,
 }
 
 impl Names {
-    pub(super) fn key(&mut self, key: &Bytes) -> Key {
-        let next = Key::try_from(self.keys.len()).expect("fewer keys than operations");
-        *self.keys.get_or_insert_with(key.clone(), || next)
+    pub(super) fn after(past: Past) -> Names {
+        Names { past, ..Names::default() }
     }
 
-    pub(super) fn value(&mut self, value: &Bytes) -> Value {
-        let next = Value::try_from(self.values.len() + 1).expect("fewer values than operations");
-        *self.values.get_or_insert_with(value.clone(), || next)
+    /// Returns the keys by their numbers.
+    pub(super) fn into_keys(self) -> Vec<Bytes> {
+        let mut keys = vec![Bytes::new(); self.keys.len()];
+        for (key, number) in &self.keys {
+            keys[*number as usize] = key.clone();
+        }
+        keys
+    }
+
+    pub(super) fn key(&mut self, key: &Bytes) -> Key {
+        if let Some(known) = self.keys.get(key) {
+            return *known;
+        }
+        let next = Key::try_from(self.keys.len()).expect("fewer keys than operations");
+        self.keys.insert(key.clone(), next);
+        next
+    }
+
+    /// Returns a number that is neither that of an absent key, nor the search's mark for an unknown value.
+    pub(super) fn value(value: &Bytes) -> Value {
+        xxh3_64(value).clamp(1, Value::MAX - 1)
     }
 
     /// Assigns numbers to all keys and values in a request and its response.
@@ -63,24 +87,24 @@ impl Names {
     }
 
     fn put_at(&mut self, put: &Put, revision: Option<i64>) {
-        let (key, value) = (self.key(&put.key), self.value(&put.value));
+        let (key, value) = (self.key(&put.key), Names::value(&put.value));
         if put.ignore_value {
             self.kept.insert(key);
             return;
         }
-        *self.puts.get_or_default((key, value.into())) += 1;
+        *self.puts.get_or_default((key, value)) += 1;
         if let Some(revision) = revision {
             self.revisions.insert((key, revision), value);
         }
     }
 
     fn written(&mut self, put: &Put) -> Option<(Key, Value)> {
-        (!put.ignore_value).then(|| (self.key(&put.key), self.value(&put.value)))
+        (!put.ignore_value).then(|| (self.key(&put.key), Names::value(&put.value)))
     }
 
     fn learn_kvs(&mut self, kvs: &[KeyValue]) {
         for kv in kvs {
-            let (key, value) = (self.key(&kv.key), self.value(&kv.value));
+            let (key, value) = (self.key(&kv.key), Names::value(&kv.value));
             // A read with `keys_only` returns an empty value for every revision.
             if !kv.value.is_empty() {
                 self.revisions.insert((key, kv.mod_revision), value);
@@ -196,20 +220,25 @@ impl Names {
         let leased = puts.into_iter().filter(|put| put.lease != 0 || put.ignore_lease);
         leased
             .map(|put| {
-                let (key, value) = (self.key(&put.key), self.value(&put.value));
+                let (key, value) = (self.key(&put.key), Names::value(&put.value));
                 let sees = if put.ignore_value { Sees::Not(0) } else { Sees::Is(value) };
                 Branch { sees: vec![(key, sees)], writes: vec![(key, 0)] }
             })
             .collect()
     }
 
-    pub(super) fn in_range(&self, key: &Bytes, end: &Bytes) -> Vec<Key> {
-        let is_in = |found: &Bytes| match &end[..] {
-            b"" => found == key,
-            b"\0" => found >= key,
-            end => found >= key && found[..] < *end,
+    /// Returns the keys in a range that this window or an earlier one has used.
+    pub(super) fn in_range(&mut self, key: &Bytes, end: &Bytes) -> Vec<Key> {
+        let last = match &end[..] {
+            b"" => Bound::Included(key),
+            b"\0" => Bound::Unbounded,
+            _ => Bound::Excluded(end),
         };
-        self.keys.iter().filter(|(found, _)| is_in(found)).map(|(_, number)| *number).collect()
+        let range = (Bound::Included(key), last);
+        for (earlier, _) in self.past.clone().range::<Bytes>(range) {
+            self.key(earlier);
+        }
+        self.keys.range::<Bytes>(range).map(|(_, number)| *number).collect()
     }
 
     fn success(&mut self, txn: &Txn, responses: &[OperationReply]) -> Branch {
@@ -221,7 +250,7 @@ impl Names {
     /// The branches in which a comparison failed. If any comparison is unknown, the failure reveals nothing.
     fn failures(&mut self, txn: &Txn, responses: &[OperationReply]) -> Vec<Branch> {
         let writes = self.writes(&txn.failure, responses);
-        let known: Set<Option<(u32, Value, bool)>> = txn
+        let known: Set<Option<(Key, Value, bool)>> = txn
             .compares
             .iter()
             .map(|compare| {
@@ -235,7 +264,7 @@ impl Names {
         if known.contains(&None) {
             return vec![branch(Vec::new())];
         }
-        let opposite = |(key, value, is): (u32, Value, bool)| {
+        let opposite = |(key, value, is): (Key, Value, bool)| {
             (key, if is { Sees::Not(value) } else { Sees::Is(value) })
         };
         known.into_iter().flatten().map(|one| branch(vec![opposite(one)])).collect()
@@ -247,12 +276,13 @@ impl Names {
         let value = match &compare.target {
             CompareTarget::Mod(0) | CompareTarget::Create(0) | CompareTarget::Version(0) => 0,
             CompareTarget::Mod(revision) if !self.kept.contains(&key) => {
-                let is_unique =
-                    |value: &&Value| self.puts.get(&(key, (**value).into())) <= Some(&1);
-                *self.revisions.get(&(key, *revision)).filter(is_unique)?
+                let value = *self.revisions.get(&(key, *revision))?;
+                let earlier = self.past.get(&compare.key).map_or(0, |past| past.count(value));
+                let puts = self.puts.get(&(key, value)).copied().unwrap_or(0);
+                (earlier + puts <= 1).then_some(value)?
             }
             CompareTarget::Value(value) if compare.result == CompareResult::Equal => {
-                *self.values.get(value)?
+                Names::value(value)
             }
             _ => return None,
         };

@@ -20,6 +20,7 @@
 //! assert_eq!(window.operations, [1, 2]);
 //! ```
 
+pub(crate) mod carried;
 mod search;
 mod witness;
 
@@ -33,7 +34,7 @@ use search::{Search, Stop};
 pub type Key = u32;
 
 /// A value, represented by a number. 0 means that the key is absent.
-pub type Value = u32;
+pub type Value = u64;
 
 /// What an operation observed about a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -93,6 +94,11 @@ impl Operation {
 
     fn keys(&self) -> impl Iterator<Item = Key> {
         self.branches.iter().flat_map(Branch::keys)
+    }
+
+    /// Whether the operation reads or writes more than one key.
+    pub(crate) fn has_several_keys(&self) -> bool {
+        self.keys().min() != self.keys().max()
     }
 
     fn has_effect(&self) -> bool {

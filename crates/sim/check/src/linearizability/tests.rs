@@ -85,8 +85,7 @@ fn keys_that_an_operation_joins_are_searched_together() {
 
 #[test]
 fn a_broken_history_is_told_by_the_shortest_part_that_shows_it() {
-    let mut history: Vec<Operation> =
-        (0..100).map(|n| put(n, 2 * n, 2 * n + 1, u32::try_from(n).unwrap() + 1)).collect();
+    let mut history: Vec<Operation> = (0..100).map(|n| put(n, 2 * n, 2 * n + 1, n + 1)).collect();
     history.extend([put(200, 300, 301, 500), get(201, 302, 303, 7)]);
     history.push(get(202, 304, 305, 500));
     let Verdict::Broken(window) = decide(&history, Bounds::default()) else {
@@ -97,10 +96,8 @@ fn a_broken_history_is_told_by_the_shortest_part_that_shows_it() {
 
 #[test]
 fn a_history_beyond_the_bounds_is_unknown_and_never_ok() {
-    let open: Vec<Operation> =
-        (0..30).map(|n| lost_put(n, n, 1 + u32::try_from(n).unwrap())).collect();
-    let reads =
-        (0..30).map(|n| get(100 + n, 100 + 2 * n, 101 + 2 * n, 30 - u32::try_from(n).unwrap()));
+    let open: Vec<Operation> = (0..30).map(|n| lost_put(n, n, 1 + n)).collect();
+    let reads = (0..30).map(|n| get(100 + n, 100 + 2 * n, 101 + 2 * n, 30 - n));
     let history: Vec<Operation> = open.into_iter().chain(reads).collect();
     let few = Bounds { steps: 20, ..Bounds::default() };
     assert!(matches!(decide(&history, few), Verdict::Unknown(_)), "too few steps");
@@ -154,7 +151,7 @@ fn random_history(stream: &mut Stream) -> Vec<Operation> {
     let operation = |id: u64, stream: &mut Stream| {
         let at = usize::try_from(2 * id).unwrap();
         let (one, other) = (moments[at], moments[at + 1]);
-        let value = u32::try_from(stream.below(3)).unwrap();
+        let value = stream.below(3);
         let returned = (stream.below(5) > 0).then_some(one.max(other));
         let branch = match stream.below(5) {
             0 | 1 => Branch::write(0, 1 + value % 2),
@@ -203,7 +200,7 @@ fn hints_prove_orders_and_never_hide_that_there_is_none() {
 /// Generates a history from a real register: ten keys, ten clients, and 5% unknown outcomes.
 fn large_history(operations: u64) -> Vec<Operation> {
     let mut stream = Stream::new(1, Consumer::Clients);
-    let mut values = [0_u32; 10];
+    let mut values = [0; 10];
     let mut history = Vec::new();
     for id in 0..operations {
         let key = u32::try_from(stream.below(10)).unwrap();
@@ -214,7 +211,7 @@ fn large_history(operations: u64) -> Vec<Operation> {
         let (invoked, returned) = (invoked * 32_768 + 2 * id, returned * 32_768 + 2 * id + 1);
         let is_lost = stream.below(20) == 0;
         let branch = if stream.below(2) == 0 {
-            let new = u32::try_from(id).unwrap() + 1;
+            let new = id + 1;
             if !is_lost || stream.below(2) == 0 {
                 *value = new;
             }
@@ -233,6 +230,6 @@ fn ten_thousand_operations_on_ten_keys_are_decided_within_the_bounds() {
     assert_eq!(decide(&history, Bounds::default()), Verdict::Ok, "a register answered");
     let read = |one: &&mut Operation| one.returned.is_some() && one.branches[0].writes.is_empty();
     let last = history.iter_mut().rev().find(read).unwrap();
-    last.branches[0].sees[0].1 = Sees::Is(u32::MAX - 1);
+    last.branches[0].sees[0].1 = Sees::Is(Value::MAX - 1);
     assert!(matches!(decide(&history, Bounds::default()), Verdict::Broken(_)), "nobody wrote that");
 }

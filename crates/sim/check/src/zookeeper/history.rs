@@ -3,6 +3,9 @@
 //! Each transaction is applied once to a reference database, which servers and responses are compared with. When a
 //! leader is established, the transactions missing from its history are discarded for good. A standalone
 //! server is established at each start.
+//!
+//! Each database shares most of its memory with the one before it, but not the list of its blocks. Those that no server
+//! serves from any more are therefore released, and are built again from the oldest if a restart needs one.
 
 use std::sync::Arc;
 
@@ -16,22 +19,29 @@ use sim_core::path::parent;
 
 use super::{EPOCHS, REMEMBERED};
 
+/// The number of databases that are kept before the oldest one in use. One step can answer from several.
+const SPARE_DATABASES: usize = 32;
+
 /// The global transaction order. It is empty until a leader is established.
 #[derive(Clone, Default)]
 pub(super) struct History {
     /// The database after each transaction. It is `None` from the first transaction whose content the checks did not
     /// see.
-    states: SharedMap<Zxid, Option<Arc<State>>>,
+    states: SharedMap<Zxid, Option<State>>,
+    /// The databases before this transaction have been released.
+    released: Zxid,
     /// The last transaction that is committed.
     pub(super) committed: Zxid,
     /// The highest zxid that each recent epoch had committed when the last leader was established.
     epoch_ends: Map<i64, Zxid>,
 }
 
+#[derive(Clone)]
 struct State {
-    database: Database,
+    /// `None` if it is released. The state before it is known then, and so is the transaction.
+    database: Option<Arc<Database>>,
     /// The transaction that led to the database; `None` if the database came from a server.
-    transaction: Option<Transaction>,
+    transaction: Option<Arc<Transaction>>,
 }
 
 /// A transaction and the watch events that it triggers.
@@ -88,12 +98,21 @@ impl History {
     }
 
     /// The database after a transaction.
-    pub(super) fn state(&self, zxid: Zxid) -> Option<&Database> {
-        Some(&self.states.get(&zxid)?.as_ref()?.database)
+    pub(super) fn state(&self, zxid: Zxid) -> Option<Arc<Database>> {
+        if let Some(database) = &self.states.get(&zxid)?.as_ref()?.database {
+            return Some(Arc::clone(database));
+        }
+        let mut earlier = self.states.range(..zxid).rev();
+        let (base, mut database) =
+            earlier.find_map(|(at, state)| Some((*at, state.as_ref()?.database.clone()?)))?;
+        for transaction in self.between(base, zxid) {
+            Arc::make_mut(&mut database).apply(&transaction?.logged, &mut |_, _| {});
+        }
+        Some(database)
     }
 
     pub(super) fn transaction(&self, zxid: Zxid) -> Option<&Transaction> {
-        self.states.get(&zxid)?.as_ref()?.transaction.as_ref()
+        self.states.get(&zxid)?.as_ref()?.transaction.as_deref()
     }
 
     /// The transactions after `first`, up to `last`. Each is `None` if the checks did not see its content.
@@ -104,21 +123,21 @@ impl History {
     ) -> impl Iterator<Item = Option<&Transaction>> {
         self.states
             .range(first.next()..=last)
-            .map(|(_, state)| state.as_ref()?.transaction.as_ref())
+            .map(|(_, state)| state.as_ref()?.transaction.as_deref())
     }
 
     /// The database before a transaction.
-    pub(super) fn state_before(&self, zxid: Zxid) -> Option<&Database> {
-        Some(&self.states.range(..zxid).next_back()?.1.as_ref()?.database)
+    pub(super) fn state_before(&self, zxid: Zxid) -> Option<Arc<Database>> {
+        self.state(*self.states.range(..zxid).next_back()?.0)
     }
 
     /// The newest leader proposes a transaction.
     pub(super) fn propose(&mut self, zxid: Zxid, logged: Option<&Logged>) {
         let state = self.state_before(zxid).zip(logged).map(|(before, logged)| {
-            let mut database = before.clone();
+            let mut database = Arc::unwrap_or_clone(before);
             let mut transaction = Transaction { logged: logged.clone(), events: Vec::new() };
             database.apply(logged, &mut |change, path| transaction.changed(change, path));
-            Arc::new(State { database, transaction: Some(transaction) })
+            State { database: Some(Arc::new(database)), transaction: Some(Arc::new(transaction)) }
         });
         self.push(zxid, state);
     }
@@ -143,9 +162,22 @@ impl History {
 
     /// Takes a server's database as the state after a transaction.
     pub(super) fn adopt(&mut self, zxid: Zxid, database: Option<&Database>) {
-        let state =
-            |database: &Database| Arc::new(State { database: database.clone(), transaction: None });
-        self.push(zxid, database.map(state));
+        let database = database.cloned().map(Arc::new);
+        self.push(zxid, database.is_some().then_some(State { database, transaction: None }));
+    }
+
+    /// Releases the databases that are well before a transaction, because no server serves from them.
+    pub(super) fn release_before(&mut self, zxid: Zxid) {
+        let mut later = self.states.range(self.released..zxid).map(|(at, _)| *at);
+        let Some(end) = later.nth_back(SPARE_DATABASES) else { return };
+        let oldest = self.states.first_key_value().map(|(oldest, _)| *oldest);
+        while let Some((&at, _)) = self.states.range(self.released..=end).next() {
+            let state = self.states.get_mut(&at).and_then(Option::as_mut);
+            if let Some(state) = state.filter(|it| it.transaction.is_some() && Some(at) != oldest) {
+                state.database = None;
+            }
+            self.released = at.next();
+        }
     }
 
     /// Whether a transaction was committed before the last leader was established, even if that leader dropped it.
@@ -153,19 +185,35 @@ impl History {
         self.epoch_ends.get(&zxid.epoch()).is_some_and(|end| zxid <= *end)
     }
 
-    fn push(&mut self, zxid: Zxid, state: Option<Arc<State>>) {
+    fn push(&mut self, zxid: Zxid, state: Option<State>) {
         self.states.insert(zxid, state);
+        self.released = self.released.min(zxid);
         // Keep the last committed transaction, however many proposals follow it.
         while self.states.len() > REMEMBERED {
             let first = self.states.first_key_value().map(|(first, _)| *first);
             let Some(first) = first.filter(|first| *first < self.committed) else { return };
-            self.states.remove(&first);
+            let dropped = self.states.remove(&first).flatten().and_then(|state| state.database);
+            self.move_base(dropped);
+        }
+    }
+
+    /// Gives the oldest state its database, from the one before it.
+    fn move_base(&mut self, before: Option<Arc<Database>>) {
+        let oldest = self.states.first_key_value().map(|(oldest, _)| *oldest);
+        let state = oldest.and_then(|oldest| self.states.get_mut(&oldest)?.as_mut());
+        if let Some(State { database: own @ None, transaction: Some(transaction) }) = state
+            && let Some(mut database) = before
+        {
+            Arc::make_mut(&mut database).apply(&transaction.logged, &mut |_, _| {});
+            *own = Some(database);
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use ::zookeeper::txn::{Header, Txn};
+
     use super::*;
 
     #[test]
@@ -180,6 +228,28 @@ mod tests {
         history.establish(Zxid(0x1_0000_0002), None);
         assert_eq!(history.place(Zxid(0x1_0000_0003)), ZxidPosition::Outside);
         assert_eq!(history.place(Zxid(0x2_0000_0000)), ZxidPosition::At(Zxid(0x1_0000_0002)));
+    }
+
+    #[test]
+    fn a_released_database_is_built_again_as_it_was() {
+        let mut history = History::default();
+        history.establish(Zxid(1), Some(&Database::new()));
+        let mut sessions = vec![0, 0];
+        for zxid in (2..5_000).map(Zxid) {
+            let header = Header { zxid, session: zxid.0, ..Header::default() };
+            let txn = Txn::CreateSession { timeout_ms: 1 };
+            history.propose(zxid, Some(&Logged { header, txn, digest: None }));
+            history.committed = zxid;
+            history.release_before(zxid);
+            sessions.push(history.state(zxid).unwrap().sessions.len());
+        }
+        let held = history.states.values().flatten().filter(|state| state.database.is_some());
+        assert_eq!(held.count(), SPARE_DATABASES + 2, "also the oldest and the newest");
+        for zxid in [3_000, 3_001, 4_321, 4_999] {
+            let database = history.state(Zxid(zxid)).unwrap();
+            let expected = sessions[usize::try_from(zxid).unwrap()];
+            assert_eq!((database.last_processed, database.sessions.len()), (Zxid(zxid), expected));
+        }
     }
 
     #[test]

@@ -4,6 +4,7 @@
 //! compares the restored database with the reference for the same transaction, znode by znode.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 
 use ::zookeeper::database::Database;
 use ::zookeeper::server::ServerEvent;
@@ -136,13 +137,15 @@ impl Standalone {
 
     fn applied(&mut self, node: Node, database: &Database, results: &mut CheckResults) {
         let zxid = database.last_processed;
-        if std::mem::replace(&mut self.history.committed, zxid) == zxid {
+        let before = std::mem::replace(&mut self.history.committed, zxid);
+        if before == zxid {
             return;
         }
+        self.history.release_before(before);
         if let Some(state) = self.history.state(zxid) {
             let differs = state.tree.digest() != database.tree.digest();
             if let Some(Difference { what, since }) =
-                differs.then(|| difference(state, database)).flatten()
+                differs.then(|| difference(&state, database)).flatten()
             {
                 let detail = say!(
                     "{node} differs from the committed state at transaction {zxid}: {what}, last changed by {since}"
@@ -189,9 +192,9 @@ impl Standalone {
         node: Node,
         restored: &Database,
         faults: &Faults,
-    ) -> Option<(&Database, Option<Phrase>)> {
+    ) -> Option<(Arc<Database>, Option<Phrase>)> {
         let live = self.history.state(restored.last_processed)?;
-        let detail = difference(live, restored).map(|Difference { what, since }| {
+        let detail = difference(&live, restored).map(|Difference { what, since }| {
             let (last, since) = (self.transaction(live.last_processed), self.transaction(since));
             say!(
                 "{node} restored a different state at transaction {last}: {what}, last changed by {since}; {faults}"
@@ -213,7 +216,7 @@ impl Standalone {
             (self.answered.next().0..first.0).map(move |from| (Zxid(from), Zxid(first.0 - 1)))
         });
         let without = |(from, to)| {
-            let mut database = self.history.state_before(from)?.clone();
+            let mut database = Arc::unwrap_or_clone(self.history.state_before(from)?);
             for transaction in self.history.between(to, last) {
                 database.apply(&transaction?.logged, &mut |_, _| {});
             }
@@ -250,7 +253,7 @@ impl Standalone {
             });
         }
         for multi in self.multis.iter().filter(|multi| multi.zxid <= last) {
-            let part = match live {
+            let part = match &live {
                 Some(live) => multi.in_tree_as_in(&database.tree, &live.tree),
                 None if multi.zxid == last => multi.in_tree(&database.tree),
                 None => continue,

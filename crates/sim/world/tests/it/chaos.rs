@@ -125,6 +125,7 @@ fn chaos_breaks_no_promise_that_is_judged_with_a_short_memory() {
         world.remember_entries(30);
         world.run_scenario(&chaos, chaos.ends_ns(), &mut |_| {});
         assert_eq!(world.checks().results().violations(), [], "seed {seed}");
+        assert_eq!(world.checks().linearizable(), Ok(()), "seed {seed}, in windows of 30");
     }
 }
 

@@ -13,7 +13,7 @@
 //!
 //! The model keeps the history of keys by revision, and of leases, alarms and users by log index, so a server that lags
 //! is compared with the state that it should have. Its memory is bounded unless a server stays down: it forgets an
-//! entry that all servers have once 50,000 newer entries are committed.
+//! entry that all servers have once 50,000 newer entries are committed, or 4,096 if the entry is 30 seconds old.
 
 mod access;
 pub(super) mod configurations;
@@ -31,6 +31,7 @@ use configurations::Configurations;
 use phrase::Text;
 use replay::{Replay, Replayed};
 use shadow::Shadows;
+use sim_core::base::SECOND_NS;
 use sim_core::machine::Machine;
 
 use super::Step;
@@ -41,6 +42,8 @@ use crate::Past;
 pub(super) struct Facts {
     /// [`ENTRIES_KEPT`], or fewer in tests.
     pub(super) entries_kept: u64,
+    /// A commit index, and when it was reached. Its entries are the next to be dropped.
+    pub(super) aging: (u64, u64),
     pub(super) shadows: Shadows,
     pub(super) configurations: Configurations,
     pub(super) replay: Replay,
@@ -51,9 +54,12 @@ pub(super) struct Facts {
     pub(super) is_resumed: bool,
 }
 
-/// The minimum number of committed entries to remember. Older entries are dropped periodically once all servers have
-/// them and agree on them, so that a simulation can run for days.
+/// The number of newer entries after which a committed entry is dropped, once all servers have it and agree on it. A
+/// simulation can therefore run for days.
 const ENTRIES_KEPT: u64 = 50_000;
+/// The same for an entry whose request has long since timed out. Each checkpoint of a run holds the entries.
+const OLD_ENTRIES_KEPT: u64 = 4_096;
+const OLD_NS: u64 = 30 * SECOND_NS;
 
 /// The facts that a step added.
 #[derive(Debug, Default)]
@@ -74,6 +80,7 @@ impl Facts {
     pub(super) fn new(machines: &[Machine]) -> Facts {
         Facts {
             entries_kept: ENTRIES_KEPT,
+            aging: (0, 0),
             shadows: Shadows::new(machines),
             configurations: Configurations::default(),
             replay: Replay::new(),
@@ -99,7 +106,7 @@ impl Facts {
     }
 
     /// Updates the facts for one server step. Returns `None` if the server is not taking part in consensus.
-    pub(super) fn follow(&mut self, step: &Step<'_>) -> Option<StepChanges> {
+    pub(super) fn follow(&mut self, step: &Step<'_>, now_ns: u64) -> Option<StepChanges> {
         self.shadows.follow(step.machine, &step.effects.trace);
         let shadow = self.shadows.of(step.node);
         if !shadow.is_up {
@@ -112,18 +119,21 @@ impl Facts {
         self.replay.proposed(&step.effects.trace);
         let mut changes = StepChanges { committed_before, entered, ..StepChanges::default() };
         self.replay.follow(self.shadows.committed.last_index(), step.machine, &mut changes);
-        changes.forgotten = self.forget();
+        changes.forgotten = self.forget(now_ns);
         Some(changes)
     }
 
     /// Drops old entries once there are many. Returns the first request that is still remembered.
-    fn forget(&mut self) -> Option<u64> {
-        let Shadows { unseen, committed, .. } = &self.shadows;
-        let is_much = committed.last_index() > unseen + 2 * self.entries_kept;
-        let first_kept = is_much.then(|| self.shadows.everywhere(self.entries_kept))?;
-        if first_kept < self.shadows.unseen + self.entries_kept
-            || !self.shadows.agree_at(first_kept)
-        {
+    fn forget(&mut self, now_ns: u64) -> Option<u64> {
+        let (index, since_ns) = self.aging;
+        let last = self.shadows.committed.last_index();
+        let newer = last.saturating_sub(index);
+        if newer < self.entries_kept && (newer < OLD_ENTRIES_KEPT || now_ns < since_ns + OLD_NS) {
+            return None;
+        }
+        self.aging = (last, now_ns);
+        let first_kept = self.shadows.everywhere(index);
+        if first_kept <= self.shadows.unseen + 1 || !self.shadows.agree_at(first_kept) {
             return None;
         }
         self.shadows.forget_before(first_kept);

@@ -405,16 +405,21 @@ impl Model {
 
     /// Drops history that can no longer be read, since every server has compacted up to this revision.
     pub(super) fn forget_before(&mut self, revision: i64) {
-        let kept = |(key, history): (&Bytes, &SharedList<Version>)| {
-            let before = history.iter().take_while(|version| version.at <= revision).count();
-            let is_there =
-                before > 0 && history.get(before - 1).is_some_and(|it| it.value.is_some());
-            let kept = history.iter().skip(before - usize::from(is_there)).cloned();
-            let kept: SharedList<Version> = kept.collect();
-            (!kept.is_empty()).then(|| (key.clone(), kept))
-        };
-        self.keys = self.keys.iter().filter_map(kept).collect();
-        self.changes = self.changes.iter().filter(|(at, _)| *at > revision).cloned().collect();
+        let changed = self.changed(i64::MIN..=revision);
+        let keys: SharedSet<Bytes> = changed.map(|(_, key)| key.clone()).collect();
+        // The other keys stay shared with the checkpoints.
+        for key in keys.iter() {
+            let history = self.keys.get_mut(key).expect("a change has its key");
+            let before = history.partition_point(|version| version.at <= revision);
+            let is_there = history.get(before - 1).is_some_and(|it| it.value.is_some());
+            *history = history.iter().skip(before - usize::from(is_there)).cloned().collect();
+            if history.is_empty() {
+                self.keys.remove(key);
+            }
+        }
+        if !keys.is_empty() {
+            self.changes = self.changes.range((revision + 1, Bytes::new())..).cloned().collect();
+        }
         self.forgotten = revision;
     }
 
@@ -584,12 +589,10 @@ impl Model {
         self.keys.values().filter_map(move |history| value_at(history, at))
     }
 
-    /// Revisions from this one on at which keys were deleted, with the keys.
+    /// The keys that were deleted at a revision.
     pub(crate) fn deleted_at(&self, at: i64) -> impl Iterator<Item = &Bytes> {
-        let is = move |history: &SharedList<Version>| {
-            history.iter().any(|version| version.at == at && version.value.is_none())
-        };
-        self.keys.iter().filter(move |(_, history)| is(history)).map(|(key, _)| key)
+        let changed = self.changed(at..=at).map(|(_, key)| key);
+        changed.filter(move |key| self.value(key, at).is_none())
     }
 }
 
@@ -603,7 +606,11 @@ fn has_put(txn: &TxnRequest, is_nested: bool) -> bool {
 }
 
 fn value_at(history: &SharedList<Version>, at: i64) -> Option<&KeyValue> {
-    history.iter().rev().find(|version| version.at <= at)?.value.as_ref()
+    let last = history.back()?;
+    if last.at <= at {
+        return last.value.as_ref();
+    }
+    history.get(history.partition_point(|version| version.at <= at).checked_sub(1)?)?.value.as_ref()
 }
 
 fn compare_one(compare: &Compare, kv: &KeyValue) -> bool {

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use disk::{Disk, FileId};
 use etcd::server::{Phase, ServerEvent as EtcdEvent, View};
-use ordered::{Set, SharedList};
+use ordered::{Map, Set, SharedList};
 use phrase::{Phrase, say};
 use sim_core::base::{Node, Role};
 use sim_core::engine::ServerEvent;
@@ -18,6 +18,7 @@ use sim_core::machine::{Excuse, Machine};
 
 use super::durable;
 use super::log::{Log, Written};
+use crate::log_file::LogFile;
 
 /// A server's raft state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -57,9 +58,10 @@ impl Batch {
         self.first_index + self.entries.len() as u64 - 1
     }
 
-    fn is_durable(&self, disk: &Disk) -> bool {
+    fn is_durable(&self, disk: &Disk, segment: &mut LogFile) -> bool {
         let range = self.offset..self.offset + self.length;
-        disk.is_durable(self.file, range) && disk.durable_name(&self.path) == Some(self.file)
+        disk.is_durable(self.file, range)
+            && segment.durable_name(disk, &self.path) == Some(self.file)
     }
 }
 
@@ -112,6 +114,7 @@ pub(crate) struct Shadow {
     /// The part of the log that would survive a power loss.
     pub(crate) durable: Log,
     pub(crate) batches: VecDeque<Batch>,
+    segment: LogFile,
     /// All appends that this member ever made.
     appends: SharedList<Append>,
     /// One element for each time in this step that the server treated its log as durable: the batch that was not
@@ -146,6 +149,7 @@ impl Shadow {
             cut_to: None,
             durable: Log::default(),
             batches: VecDeque::new(),
+            segment: LogFile::default(),
             appends: SharedList::new(),
             claimed: Vec::new(),
             repaired: false,
@@ -220,8 +224,9 @@ impl Shadow {
 
     /// Records the batches that have become durable since the last call.
     pub(crate) fn settle(&mut self, disk: &Disk) {
-        while self.batches.front().is_some_and(|batch| batch.is_durable(disk)) {
-            let batch = self.batches.pop_front().expect("there is a front");
+        while let Some(batch) =
+            self.batches.pop_front_if(|it| it.is_durable(disk, &mut self.segment))
+        {
             self.durable.truncate(batch.first_index - 1);
             for written in batch.entries.iter() {
                 self.durable.push_written(*written);
@@ -232,6 +237,7 @@ impl Shadow {
     /// Handles a process exit. A power loss also discards what was not durable.
     pub(crate) fn stopped(&mut self, has_power: bool) {
         self.died_booting |= self.is_booting;
+        self.segment = LogFile::default();
         (self.is_up, self.is_booting) = (false, false);
         self.lost_power |= !has_power;
         (self.before, self.now) = (RaftState::default(), RaftState::default());
@@ -264,10 +270,10 @@ impl Shadow {
         let (path, file) = if let Some(last) = known {
             (Arc::clone(&last.path), last.file)
         } else {
-            let path = format!("{LOG_DIR}/{segment}");
+            let path = self.segment.select(LOG_DIR, segment);
             // The file may have been deleted. Nothing written to it survives in that case.
-            let Ok(file) = disk.open(&path) else { return };
-            (path.into(), file)
+            let Some(file) = self.segment.open(disk) else { return };
+            (path, file)
         };
         self.appends.push_back(Append {
             path: Arc::clone(&path),
@@ -300,6 +306,8 @@ pub(crate) struct Shadows {
     first_kept: Option<Written>,
     /// The log up to the highest commit index on any server.
     pub(crate) committed: Log,
+    /// The first index of each term among the dropped entries, with that term.
+    dropped_terms: Map<u64, u64>,
     /// Commit indexes, each with the highest term in which a server knew of it.
     pub(crate) marks: SharedList<(u64, u64)>,
 }
@@ -320,7 +328,15 @@ impl Shadows {
         let all = machines.iter().map(shadow).collect();
         let members =
             machines.iter().map(|machine| (machine.member_id(), machine.node())).collect();
-        Shadows { all, members, unseen, first_kept: None, committed, marks: SharedList::new() }
+        Shadows {
+            all,
+            members,
+            unseen,
+            first_kept: None,
+            committed,
+            dropped_terms: Map::new(),
+            marks: SharedList::new(),
+        }
     }
 
     pub(crate) fn add(&mut self, machine: &Machine) {
@@ -336,11 +352,17 @@ impl Shadows {
         self.of_mut(node).booted(machine.boots(), member_id);
     }
 
-    /// The last index that is at least `far` below the commit index, and is durable on every server that ever ran.
-    pub(super) fn everywhere(&self, far: u64) -> u64 {
+    /// The last index up to `limit` that is durable on every server that ever ran.
+    pub(super) fn everywhere(&self, limit: u64) -> u64 {
         let has = |shadow: &Shadow| shadow.log.last_index().min(shadow.durable.last_index());
-        let ran = self.all.iter().filter(|shadow| shadow.boots > 0);
-        ran.map(has).chain([self.committed.last_index().saturating_sub(far)]).min().unwrap_or(0)
+        self.all.iter().filter(|shadow| shadow.boots > 0).map(has).fold(limit, u64::min)
+    }
+
+    /// The term of an entry in one of these logs, even if it was dropped.
+    pub(crate) fn term(&self, log: &Log, index: u64) -> Option<u64> {
+        let dropped = || self.dropped_terms.range(..=index).next_back().map(|(_, term)| *term);
+        let term = log.get(index)?.term;
+        if term == 0 && index <= self.unseen { dropped() } else { Some(term).filter(|it| *it > 0) }
     }
 
     /// Whether every server that ever ran has the committed entry at `index`.
@@ -357,6 +379,12 @@ impl Shadows {
             shadow.durable.forget_before(index);
             let appends = shadow.appends.iter().filter(|append| append.last_index >= index);
             shadow.appends = appends.cloned().collect();
+        }
+        for dropped in self.unseen + 1..index {
+            let term = self.committed.term(dropped);
+            if self.dropped_terms.last_key_value().is_none_or(|(_, last)| *last != term) {
+                self.dropped_terms.insert(dropped, term);
+            }
         }
         self.committed.forget_before(index);
         self.marks = self.marks.iter().filter(|(mark, _)| *mark >= index).copied().collect();

@@ -63,7 +63,7 @@ impl Answered<'_> {
             let multi =
                 Multi { request: self.request, zxid, changes: multi::answered(all, answer) };
             let part = multi.in_tree(&state.tree);
-            let is_undone = history.state_before(zxid).is_none_or(|was| is_same(was, state));
+            let is_undone = history.state_before(zxid).is_none_or(|was| is_same(&was, &state));
             let is_right =
                 if part.of == 0 { is_undone || !has_failed(answer) } else { part.done == part.of };
             return multi.check(is_right, part, self.node, results);

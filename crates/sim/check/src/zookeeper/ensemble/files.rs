@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 use std::ops::Range;
+use std::sync::Arc;
 
 use ::zookeeper::Zxid;
 use disk::Disk;
@@ -12,6 +13,7 @@ use sim_core::invariant::Invariant;
 
 use super::super::number;
 use crate::CheckResults;
+use crate::log_file::LogFile;
 
 /// The read limit for an epoch file, longer than any epoch.
 const EPOCH_BYTES_MAX: u64 = 32;
@@ -25,6 +27,7 @@ pub(super) struct Files {
     last: Zxid,
     /// The records written after `durable`, oldest first.
     pending: VecDeque<Record>,
+    log: LogFile,
     /// The last committed transaction that was durable when the member stopped.
     owed: Zxid,
     /// The target of a `TRUNC` that is not complete. The server may already have removed the transactions after it.
@@ -37,13 +40,14 @@ pub(super) struct Files {
 #[derive(Clone, Debug)]
 struct Record {
     zxid: Zxid,
-    path: String,
+    path: Arc<str>,
     bytes: Range<u64>,
 }
 
 impl Record {
-    fn is_durable(&self, disk: &Disk) -> bool {
-        disk.durable_name(&self.path).is_some_and(|file| disk.is_durable(file, self.bytes.clone()))
+    fn is_durable(&self, disk: &Disk, log: &mut LogFile) -> bool {
+        log.durable_name(disk, &self.path)
+            .is_some_and(|file| disk.is_durable(file, self.bytes.clone()))
     }
 }
 
@@ -68,12 +72,13 @@ impl Files {
         results.check(Invariant::Z8, zxid > last, &[node], number(zxid), || {
             say!("{node} logged transaction {zxid} after {last}")
         });
-        self.pending.push_back(Record { zxid, path: format!("{LOG_DIR}/{file}"), bytes });
+        self.pending.push_back(Record { zxid, path: self.log.select(LOG_DIR, file), bytes });
     }
 
     /// A sync has ended.
     pub(super) fn synced(&mut self, disk: &Disk) {
-        while let Some(record) = self.pending.pop_front_if(|record| record.is_durable(disk)) {
+        while let Some(record) = self.pending.pop_front_if(|it| it.is_durable(disk, &mut self.log))
+        {
             self.durable = self.durable.max(record.zxid);
         }
     }
@@ -100,6 +105,7 @@ impl Files {
     /// Handles a process exit. `committed` is the last durable transaction that is committed.
     pub(super) fn stopped(&mut self, committed: Zxid) {
         self.owed = self.owed.max(committed);
+        self.log = LogFile::default();
     }
 
     /// Checks what a restart has restored. If the server relies on files without syncing them, the next power loss

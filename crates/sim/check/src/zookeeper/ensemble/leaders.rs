@@ -180,8 +180,10 @@ impl Ensemble {
             self.check_disks(node, zxid, results);
         }
         if let Some(state) = self.history.state(zxid) {
-            check_ephemerals(node, state, results);
+            check_ephemerals(node, &state, results);
         }
+        let serving = self.all.iter().filter(|member| member.serves_in.is_some());
+        self.history.release_before(serving.map(|member| member.applied).fold(before, Zxid::min));
     }
 
     /// Checks that a transaction that a server treats as committed is committed in the global order.

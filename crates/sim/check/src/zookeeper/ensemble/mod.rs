@@ -369,7 +369,7 @@ impl Ensemble {
         self.check_committed(node, last, leaders::Act::Serves, results);
         let ZxidPosition::At(zxid) = self.history.place(last) else { return };
         let Some(state) = self.history.state(zxid) else { return };
-        let differs = (begins || !is_same(state, database)).then(|| difference(state, database));
+        let differs = (begins || !is_same(&state, database)).then(|| difference(&state, database));
         match differs.flatten() {
             None => results.exercised(invariant),
             Some(Difference { what, since }) => {

@@ -220,7 +220,7 @@ impl Connection {
     fn check_timeout(&self, granted_ms: i32, judge: &mut Judge<'_>) {
         let (node, session, last) = (judge.node, self.session, judge.history.committed);
         let database = judge.history.state(last).filter(|_| self.is_new_session);
-        let stored_ms = database.and_then(|database| database.sessions.get(&session));
+        let stored_ms = database.as_ref().and_then(|database| database.sessions.get(&session));
         let all = [Some(&granted_ms), stored_ms];
         if let Some(wrong_ms) = all.into_iter().flatten().find(|ms| **ms != self.timeout_ms) {
             let detail = say!(

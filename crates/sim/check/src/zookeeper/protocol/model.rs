@@ -42,7 +42,8 @@ pub(super) fn compare(
     (history, zxid): (&History, Zxid),
     watches: &Watches,
 ) -> Option<Result<(), Phrase>> {
-    let after = &history.state(zxid)?.tree;
+    let state = history.state(zxid)?;
+    let after = &state.tree;
     if let Request::Read(read) = request {
         let mut model = Model::new(after, caller, Header::default());
         let expected = model.read(read, result, watches);
