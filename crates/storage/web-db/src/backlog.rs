@@ -200,8 +200,13 @@ impl Backlog {
         let changes = std::mem::take(&mut self.due);
         self.touched = false;
         let covered = if kind == Kind::Redo { changes.clone() } else { self.covered(&changes) };
-        let pages: Vec<_> =
-            covered.pages.iter().map(|address| (*address, source.page(*address))).collect();
+        let pages = covered.pages.iter().map(|address| (*address, source.page(*address)));
+        // A file can come and go between two checkpoints. Its pages then have no records to delete.
+        let is_needed = |(address, page): &(Address, Option<Page>)| {
+            let list = &self.lists[address.node as usize];
+            page.is_some() || kind == Kind::Redo || list.contains(&(address.file, address.page))
+        };
+        let pages: Vec<_> = pages.filter(is_needed).collect();
         let lists = self.lists_after(kind, &pages);
         let due = Note::ALL.into_iter().filter(|note| self.notes[*note as usize].is_due);
         let notes: Vec<_> = due.map(|note| (note, self.noted(note).to_vec())).collect();

@@ -127,6 +127,12 @@ impl Journal {
         self.changes += 1;
     }
 
+    /// Returns a branch's lines that had their responses at a time.
+    pub fn answered_by(&self, branch: BranchId, Time(at_ns): Time) -> Vec<ConsoleLine> {
+        let lines = self.branches.get(&branch).into_iter().flatten();
+        lines.filter(|line| is_answered(line, at_ns)).cloned().collect()
+    }
+
     /// Returns the lines for the UI if they have changed, either up to an earlier time or all of them.
     pub fn news(&mut self, branch: BranchId, until: Option<Time>) -> Option<Event> {
         let Time(until_ns) = until.unwrap_or(Time(u64::MAX));

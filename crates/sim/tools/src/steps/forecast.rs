@@ -12,6 +12,7 @@ const EVENTS_MAX: u64 = 2_000_000;
 /// Events between two looks at the clock.
 const EVENTS_PER_LOOK: u32 = 64;
 
+#[derive(Clone)]
 pub(super) struct Forecast {
     world: World,
     /// The branch, and the number of actions that its user had given.

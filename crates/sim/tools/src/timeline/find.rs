@@ -48,6 +48,17 @@ impl Wanted {
         }
     }
 
+    /// Whether a world has come at least half of the way from an earlier one. Only events and times have a distance.
+    pub(super) fn is_halfway(&self, earlier: &World, world: &World) -> bool {
+        let is_halfway =
+            |from: u64, at: u64, to: u64| to.saturating_sub(at) <= at.saturating_sub(from);
+        match self {
+            Wanted::Event(event) => is_halfway(earlier.event(), world.event(), *event),
+            Wanted::Time(at_ns) => is_halfway(earlier.now_ns(), world.now_ns(), *at_ns),
+            Wanted::Revision(_) | Wanted::Index(_) | Wanted::Stop(_) | Wanted::Words(_) => true,
+        }
+    }
+
     /// Like [`Wanted::is_ahead_of`], for a world that replays `later`. Its queue lacks the user's next action until it steps.
     pub fn is_ahead_in_replay(&self, world: &World, later: &World) -> bool {
         self.is_ahead_of(world)

@@ -1,8 +1,5 @@
-//! The history of one run: periodic checkpoints of the world, marks for notable events, and the requests of external
-//! clients.
-//!
-//! A world shares most of its memory with its clones, so checkpoints are cheap. Any other point in time is replayed
-//! from the nearest earlier checkpoint. Checkpoints get sparser with age.
+//! The history of one run: [checkpoints](super::checkpoints) of the world, marks for notable events, and the requests of
+//! external clients.
 
 use std::sync::Arc;
 
@@ -13,17 +10,9 @@ use sim::trace::Mark;
 use sim::view::timeline::RequestRow;
 use sim::world::{Delivery, World};
 
-/// The number of events between the checkpoints of a small cluster.
-const SPACING: u64 = 2_048;
-/// The same for a large one. It bounds the replay to a recent event; older checkpoints are thinned out.
-const SPACING_MAX: u64 = 8_192;
-/// The maximum number of checkpoints. They cover one busy minute of a small cluster.
-pub const MOMENTS_MAX: usize = 60;
-/// The minimum limit on checkpoints, however large the disks are.
-const MOMENTS_MIN: u64 = 12;
-/// The budget for the disks of all checkpoints. They usually share most pages, but not for a large database with
-/// scattered writes.
-const DISK_BYTES_MAX: u64 = 1 << 30;
+use super::Wanted;
+use super::checkpoints::Checkpoints;
+
 /// The maximum number of marks. Plain actions are dropped first, since each external request is one.
 const MARKS_MAX: usize = 2_000;
 /// The maximum number of requests. A scenario has no more lines, but a live cluster can go on.
@@ -54,8 +43,7 @@ impl Past {
 /// The checkpoints and marks of one run.
 #[derive(Clone)]
 pub struct History {
-    /// The checkpoints, in event order. The first is never dropped.
-    moments: Vec<Arc<World>>,
+    pub(super) checkpoints: Checkpoints,
     /// In event order.
     marks: Vec<Arc<Mark>>,
     /// The requests of external clients, in event order.
@@ -68,7 +56,9 @@ pub struct History {
     recalled_violations: usize,
     /// The event at which the run was resumed, if it was.
     resumed: u64,
-    /// The world of that event, unless the replay of the past is known to arrive at it. Later events replay from it.
+    /// The first event of an edit that has taken over the earlier checkpoints of its original, or 0.
+    pub(super) diverged: u64,
+    /// The world of the resume, unless the replay of the past is known to arrive at it. Later events replay from it.
     stored: Option<Arc<World>>,
     /// Whether the replay of the past is known to miss that world.
     past_differs: bool,
@@ -77,15 +67,15 @@ pub struct History {
 impl History {
     /// Starts a history with this world. The run may have been resumed at a later event.
     pub(super) fn new(first: &World, resumed: u64) -> History {
-        let moments = vec![Arc::new(first.clone())];
         History {
-            moments,
+            checkpoints: Checkpoints::new(first),
             marks: Vec::new(),
             requests: Vec::new(),
             request_changes: 0,
             violations: 0,
             recalled_violations: 0,
             resumed,
+            diverged: 0,
             stored: None,
             past_differs: false,
         }
@@ -94,8 +84,9 @@ impl History {
     /// Starts the history of a resumed world, whose past is replayed from `first`.
     pub(super) fn with_past(first: &World, stored: &World) -> History {
         let mut history = History::new(first, stored.event());
-        history.keep(stored);
-        history.stored = Some(Arc::new(stored.checkpoint()));
+        let stored = Arc::new(stored.checkpoint());
+        history.checkpoints.push(Arc::clone(&stored));
+        history.stored = Some(stored);
         history
     }
 
@@ -112,7 +103,7 @@ impl History {
     }
 
     pub(super) fn first(&self) -> &World {
-        &self.moments[0]
+        self.checkpoints.first()
     }
 
     pub(super) fn resumed(&self) -> u64 {
@@ -156,28 +147,38 @@ impl History {
         event
     }
 
-    /// Records the latest events of the run.
-    pub(super) fn note(&mut self, world: &mut World) {
-        let marks = world.take_marks();
-        self.insert(marks);
-        self.violations = self.note_violations(world, self.violations);
-        self.note_requests(world);
-        self.keep(world);
+    /// Records the latest event of the run, which is on its way to `destination`.
+    pub(super) fn note(&mut self, world: &mut World, destination: Option<&Wanted>) {
+        self.violations = self.note_event(world, self.violations);
+        self.checkpoints.follow(world, world, destination);
     }
 
-    /// Records replayed events from before the resume.
-    pub(super) fn note_recalled(&mut self, world: &mut World) {
-        let marks = world.take_marks();
+    /// Records a replayed event from before the resume.
+    pub(super) fn note_recalled(&mut self, world: &mut World, newest: &World) {
         // A replay that differs can have more events. Their numbers belong to the resumed run.
         if world.event() > self.resumed {
+            world.take_marks();
             return;
         }
-        self.insert(marks);
-        self.recalled_violations = self.note_violations(world, self.recalled_violations);
-        self.note_requests(world);
+        self.recalled_violations = self.note_event(world, self.recalled_violations);
         if world.event() < self.resumed {
-            self.keep(world);
+            self.checkpoints.follow(world, newest, Some(&Wanted::Event(self.resumed)));
         }
+    }
+
+    /// Adds the last event's marks and requests, and the violations after the first `known`. Returns the number of all
+    /// violations.
+    fn note_event(&mut self, world: &mut World, known: usize) -> usize {
+        let mut marks = world.take_marks();
+        let violations = world.checks().results().violations();
+        if !marks.is_empty() || violations.len() > known {
+            marks.extend(violations.iter().skip(known).map(violation_mark));
+            self.insert(marks);
+        }
+        if !world.deliveries().is_empty() {
+            self.note_requests(world);
+        }
+        violations.len()
     }
 
     fn note_requests(&mut self, world: &World) {
@@ -200,13 +201,6 @@ impl History {
         }
     }
 
-    /// Marks the violations after the first `known`, and returns the number of all.
-    fn note_violations(&mut self, world: &World, known: usize) -> usize {
-        let violations = world.checks().results().violations();
-        self.insert(violations.iter().skip(known).map(violation_mark).collect());
-        violations.len()
-    }
-
     fn insert(&mut self, marks: Vec<Mark>) {
         for mark in marks {
             let place = self.marks.partition_point(|other| other.event <= mark.event);
@@ -225,43 +219,9 @@ impl History {
         }
     }
 
-    /// Adds a checkpoint unless there is one nearby.
-    pub(super) fn keep(&mut self, world: &World) {
-        let event = world.event();
-        let place = self.moments.partition_point(|moment| moment.event() <= event);
-        let is_far = |moment: &Arc<World>| moment.event().abs_diff(event) >= spacing(world);
-        if self.moments[place - 1..].iter().take(2).all(is_far) {
-            self.moments.insert(place, Arc::new(world.checkpoint()));
-            let most = moments_max(world);
-            while self.moments.len() > most {
-                self.thin();
-            }
-        }
-    }
-
-    /// Drops every second checkpoint, and returns whether there was one.
-    pub(super) fn halve(&mut self) -> bool {
-        let count = self.moments.len();
-        self.moments = self.moments.drain(..).step_by(2).collect();
-        self.moments.len() < count
-    }
-
-    /// Drops the least useful checkpoint, whose neighbors are closest relative to its age.
-    fn thin(&mut self) {
-        let newest = self.moments.last().map_or(0, |moment| moment.event());
-        let cost = |place: usize| {
-            let at = |place: usize| self.moments[place].event();
-            let (gap, age) = (at(place + 1) - at(place - 1), newest - at(place) + SPACING);
-            (gap << 20) / age
-        };
-        let least = (1..self.moments.len() - 1).min_by_key(|place| cost(*place));
-        self.moments.remove(least.expect("there are more than two"));
-    }
-
     /// Returns the last checkpoint for which `is_before` is true, or else the first checkpoint.
     pub(super) fn last(&self, is_before: impl Fn(&World) -> bool) -> &Arc<World> {
-        let place = self.moments.partition_point(|moment| is_before(moment));
-        let last = &self.moments[place.saturating_sub(1)];
+        let last = self.checkpoints.last(&is_before);
         match &self.stored {
             Some(stored) if last.event() < stored.event() && is_before(stored) => stored,
             Some(_) | None => last,
@@ -270,27 +230,17 @@ impl History {
 
     /// Discards the history after this world's event.
     pub(super) fn cut(&mut self, last: &World) {
-        self.moments.retain(|moment| moment.event() <= last.event());
+        self.checkpoints.cut(last.event());
         self.marks.retain(|mark| mark.event <= last.event());
         if last.event() < self.resumed {
             self.stored = None;
             self.past_differs = false;
         }
         self.resumed = self.resumed.min(last.event() + 1);
+        self.diverged = self.diverged.min(last.event() + 1);
         self.requests.retain(|row| row.event <= last.event());
         self.violations = last.checks().results().violations().len();
     }
-}
-
-/// A checkpoint copies a part of every server, but an event runs only one. So more servers get fewer checkpoints.
-fn spacing(world: &World) -> u64 {
-    (SPACING * (world.machines().len() as u64 / 5)).clamp(SPACING, SPACING_MAX)
-}
-
-/// Returns the limit on checkpoints for a world of this size.
-fn moments_max(world: &World) -> usize {
-    let most = (DISK_BYTES_MAX / world.file_bytes().max(1)).max(MOMENTS_MIN);
-    usize::try_from(most).unwrap_or(MOMENTS_MAX).min(MOMENTS_MAX)
 }
 
 pub(crate) fn violation_mark(violation: &Violation) -> Mark {

@@ -10,6 +10,7 @@
 //! because another release made the run; see [`Past`]. Everything from the resume on is unaffected.
 
 mod beside;
+mod checkpoints;
 mod curves;
 mod find;
 mod history;
@@ -20,7 +21,7 @@ pub use beside::Beside;
 pub use curves::Curves;
 pub use find::Wanted;
 pub(crate) use history::violation_mark;
-pub use history::{History, MOMENTS_MAX, Past};
+pub use history::{History, Past};
 
 use ordered::Set;
 use sim::activity::Outcomes;
@@ -57,6 +58,8 @@ pub struct Timeline {
     next_id: BranchId,
     /// The displayed world, if it is not the latest.
     earlier: Option<World>,
+    /// Where the displayed world is on its way to. Nobody looks at the events before that.
+    destination: Option<Wanted>,
     /// The replay of the run from before the world was resumed.
     recalled: Option<World>,
     /// The outcomes in that replay, once it has ended.
@@ -86,6 +89,7 @@ impl Timeline {
             on: 0,
             next_id: BranchId(0),
             earlier: None,
+            destination: None,
             recalled,
             recalled_outcomes: None,
             lacks_series,
@@ -94,17 +98,30 @@ impl Timeline {
         timeline
     }
 
-    /// Creates a timeline with a copy of one branch.
-    pub(crate) fn of_branch(branch: &Branch) -> Timeline {
+    /// Creates a timeline with one branch.
+    pub(crate) fn of_branch(branch: Branch) -> Timeline {
         Timeline {
-            branches: vec![branch.clone()],
-            on: 0,
             next_id: BranchId(branch.id.0 + 1),
+            branches: vec![branch],
+            on: 0,
             earlier: None,
+            destination: None,
             recalled: None,
             recalled_outcomes: None,
             lacks_series: false,
         }
+    }
+
+    /// Creates a timeline that goes on from the last checkpoint for which `is_usable` is true, without the later actions.
+    /// The first checkpoint does not count.
+    pub(crate) fn rewound(&self, is_usable: impl Fn(&World) -> bool) -> Option<Timeline> {
+        let mut branch = self.branch().clone();
+        let mut world = branch.history.checkpoints.later().rfind(|it| is_usable(it))?.clone();
+        world.drop_future();
+        branch.history.cut(&world);
+        branch.history.diverged = world.event() + 1;
+        branch.left_at = (world.event(), world.now_ns());
+        Some(Timeline::of_branch(Branch { newest: world, foreseen: None, ..branch }))
     }
 
     // ---- accessors ----
@@ -156,17 +173,22 @@ impl Timeline {
         let Branch { newest, history, .. } = &mut self.branches[self.on];
         let Some(world) = &mut self.earlier else {
             let event = newest.step();
-            history.note(newest);
+            history.note(newest, self.destination.as_ref());
             return event;
         };
         let event = history.step_again(world, newest);
         // The history has these marks. A branch from here would add them again.
         world.take_marks();
-        history.keep(world);
+        history.checkpoints.follow(world, newest, self.destination.as_ref());
         if world.event() >= newest.event() {
             self.earlier = None;
         }
         event
+    }
+
+    /// Announces how far [`Timeline::step`] is about to go, which saves checkpoints on the way. It may also stop short.
+    pub fn head_for(&mut self, destination: Wanted) {
+        self.destination = Some(destination);
     }
 
     /// Returns the time of the event that [`Timeline::step`] would run.
@@ -184,6 +206,7 @@ impl Timeline {
         } else {
             wanted
         };
+        self.destination = Some(wanted.clone());
         if wanted.is_newest_or_later(newest) {
             self.earlier = None;
             return Some(wanted);
@@ -229,7 +252,7 @@ impl Timeline {
         let is_over = is_same || world.next_event_ns().is_none_or(|ns| ns > stored.now_ns());
         if !is_over && world.file_bytes() <= COPY_GROWTH_BYTES_MAX {
             world.step();
-            history.note_recalled(world);
+            history.note_recalled(world, newest);
             return true;
         }
         if is_over {
@@ -252,15 +275,27 @@ impl Timeline {
         }
     }
 
-    /// Frees memory that only saves time: ends the replay from before the resume, and drops half of the checkpoints.
-    /// Returns whether there was any such memory.
+    /// Frees memory that only saves time: ends the replay from before the resume, or else drops a checkpoint. Returns
+    /// whether there was any such memory.
     pub fn free_memory(&mut self) -> bool {
-        let mut has_freed = self.is_recalling();
+        let was_recalling = self.is_recalling();
         self.end_recall();
-        for branch in &mut self.branches {
-            has_freed |= branch.history.halve();
+        was_recalling || self.drop_checkpoint(0)
+    }
+
+    /// Drops the least useful checkpoint of a branch that has more than `kept`, and returns whether there was one. The
+    /// current branch comes last.
+    pub fn drop_checkpoint(&mut self, kept: usize) -> bool {
+        let others = (0..self.branches.len()).filter(|place| *place != self.on);
+        for place in others.chain([self.on]) {
+            let Branch { newest, history: History { checkpoints, .. }, .. } =
+                &mut self.branches[place];
+            let shown = self.earlier.as_ref().filter(|_| place == self.on).unwrap_or(newest);
+            if checkpoints.len() > kept && checkpoints.drop_one(shown, newest) {
+                return true;
+            }
         }
-        has_freed
+        false
     }
 
     /// Returns the outcomes of the lines from before the resume, as far as they are replayed.
@@ -310,8 +345,10 @@ impl Timeline {
     #[must_use]
     pub fn start_of_branch(&self, kept: &Set<u64>) -> World {
         let mut world = self.shown().clone();
-        // A restored run replays the user's actions as scheduled lines. They belong to the branch that is left.
-        if world.event() < self.branch().history.resumed() {
+        // A restored run replays the user's actions as scheduled lines. They belong to the branch that is left. So do
+        // the lines that an edit's original had scheduled.
+        let history = &self.branch().history;
+        if world.event() < history.resumed().max(history.diverged) {
             world.drop_future();
         }
         let scheduled: Set<u64> = world.scheduled_actions().map(|(at_ns, _)| at_ns).collect();
@@ -410,7 +447,7 @@ impl Timeline {
         if newest.event() >= left_at.0 || newest.step().is_none() {
             return false;
         }
-        history.note(newest);
+        history.note(newest, Some(&Wanted::Event(left_at.0)));
         true
     }
 

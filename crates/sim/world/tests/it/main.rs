@@ -31,6 +31,7 @@ mod given_logs;
 mod growth;
 mod invariants;
 mod links;
+mod long_runs;
 mod lost_writes;
 mod maintenance;
 mod members;

@@ -79,7 +79,7 @@ impl Script {
     }
 
     /// Counts everything that a world has done as written.
-    pub(super) fn skip_to(&mut self, world: &World) {
+    pub(crate) fn skip_to(&mut self, world: &World) {
         self.recorded = world.recorded_lines().len();
         self.last_request =
             world.clients().console_ended().next_back().map(|one| one.operation.request);

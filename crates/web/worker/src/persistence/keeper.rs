@@ -3,6 +3,10 @@
 //! A client response, or a frame that shows more acknowledged operations than the store has, waits for the slice that
 //! contains those operations. Virtual time normally continues meanwhile. It stops only if the store falls too far
 //! behind ([`Keeper::is_stalled`]).
+//!
+//! A seek that runs ahead is different, because no client waits to see its responses. It is written in large steps,
+//! and its frames wait only for the user's actions. A reload continues it from the last step. The frame at its end
+//! waits for everything, as usual.
 
 use disk::{FileId, PageKey};
 use phrase::Phrase;
@@ -15,14 +19,26 @@ use super::branches::{IMAGE_BYTES_MAX, encode_for_file, encode_journal, encode_w
 use crate::reply::Reply;
 use crate::run::Run;
 
-/// Real time between slices when no output is waiting.
-const SLICE_EVERY_NS: u64 = 250_000_000;
-/// The same for an idle cluster whose disks are unchanged. Such a slice saves only the clock.
+/// Real time between the slices of an idle cluster whose disks are unchanged. Such a slice saves only the clock.
 const IDLE_SLICE_EVERY_NS: u64 = 5_000_000_000;
-/// The simulation stalls if a slice takes longer than this.
-const SLICE_NS_MAX: u64 = 1_500_000_000;
-/// The simulation stalls if more pages than this are pending.
-const PAGES_DUE_MAX: usize = 256;
+
+/// How far the store may be behind.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct Lag {
+    /// Real time between slices when no output is waiting.
+    every_ns: u64,
+    /// The simulation stalls if a slice takes longer than this.
+    slice_ns_max: u64,
+    /// The simulation stalls if more pages than this are pending.
+    pages_max: usize,
+}
+
+impl Lag {
+    const USUAL: Lag = Lag { every_ns: 250_000_000, slice_ns_max: 1_500_000_000, pages_max: 256 };
+    /// A database rewrites its pages many times between two such slices.
+    const SEEK: Lag =
+        Lag { every_ns: 4_000_000_000, slice_ns_max: 6_000_000_000, pages_max: 32_768 };
+}
 
 /// Schedules slices and holds the output that waits for them.
 pub struct Keeper {
@@ -43,6 +59,12 @@ pub struct Keeper {
     slices: u64,
     begun_at_ns: u64,
     is_first: bool,
+    /// The limits for what the run did when it was last observed.
+    lag: Lag,
+    /// The number of actions that the user had given when the last slice began.
+    given_begun: usize,
+    /// The same for the last completed slice.
+    given_kept: usize,
     /// Whether the world has run before, and the store has nothing of it yet.
     is_copying: bool,
     /// The limit for the disks of the other branches.
@@ -97,6 +119,9 @@ impl Keeper {
             slices: 0,
             begun_at_ns: 0,
             is_first: true,
+            lag: Lag::USUAL,
+            given_begun: world.given().len(),
+            given_kept: world.given().len(),
             is_copying: false,
             image_bytes_max: IMAGE_BYTES_MAX,
             omitted: Vec::new(),
@@ -136,8 +161,10 @@ impl Keeper {
 
     /// Whether the world must wait for the store.
     pub(super) fn is_stalled(&self, real_ns: u64) -> bool {
-        let is_slow = real_ns.saturating_sub(self.begun_at_ns) > SLICE_NS_MAX;
-        self.is_copying || self.backlog.pages_due() > PAGES_DUE_MAX || self.is_writing() && is_slow
+        let is_slow = real_ns.saturating_sub(self.begun_at_ns) > self.lag.slice_ns_max;
+        self.is_copying
+            || self.backlog.pages_due() > self.lag.pages_max
+            || self.is_writing() && is_slow
     }
 
     fn is_writing(&self) -> bool {
@@ -149,9 +176,16 @@ impl Keeper {
         self.is_copying
     }
 
-    /// Returns whether a frame of this world may be shown immediately.
-    pub(super) fn may_show(&self, world: &World) -> bool {
-        world.operations().acknowledged <= self.acknowledged_kept
+    /// Returns whether a frame of this run may be shown immediately.
+    pub(super) fn may_show(&self, run: &Run) -> bool {
+        let holds_output = self.held.as_ref().is_some_and(|held| held.frame.is_some());
+        run.shown().operations().acknowledged <= self.acknowledged_kept
+            || self.lag == Lag::SEEK && !self.is_copying && !holds_output && !self.lacks_input(run)
+    }
+
+    /// Whether the store lacks something that the user has done or waits for.
+    fn lacks_input(&self, run: &Run) -> bool {
+        self.is_waited_for() || run.world().given().len() != self.given_kept
     }
 
     /// Whether there is anything left to write.
@@ -172,6 +206,7 @@ impl Keeper {
 
     /// Collects the world's changes.
     fn observe(&mut self, run: &mut Run) {
+        self.lag = if run.player().is_seeking() { Lag::SEEK } else { Lag::USUAL };
         let world = run.timeline_mut().newest_mut();
         let mut changes = Changes::default();
         for (number, disk) in (0..self.disks).zip(world.disks_mut()) {
@@ -198,10 +233,13 @@ impl Keeper {
     ) -> Option<Slice> {
         self.observe(run);
         let is_idle = is_idle && self.backlog.pages_due() == 0;
-        let every_ns = if is_idle { IDLE_SLICE_EVERY_NS } else { SLICE_EVERY_NS };
-        // No client of a load that runs ahead waits to see its response.
-        let news = run.world().operations().acknowledged != self.acknowledged_begun
-            && (!run.player().is_running_ahead() || self.backlog.pages_due() > PAGES_DUE_MAX / 2);
+        let every_ns = if is_idle { IDLE_SLICE_EVERY_NS } else { self.lag.every_ns };
+        let news = if self.lag == Lag::SEEK {
+            run.world().given().len() != self.given_begun
+                || self.backlog.pages_due() > self.lag.pages_max / 2
+        } else {
+            run.world().operations().acknowledged != self.acknowledged_begun
+        };
         let is_time = real_ns.saturating_sub(self.begun_at_ns) >= every_ns || self.is_first;
         let wanted = news || self.is_waited_for() || (is_time && self.backlog.is_due());
         if !wanted || self.awaits_old_slice || !self.backlog.has_room() {
@@ -214,7 +252,7 @@ impl Keeper {
         }
         let slice = self.backlog.begin(&Snapshot(run.world()));
         let acknowledged = run.world().operations().acknowledged;
-        let shows_more = acknowledged != self.acknowledged_kept;
+        let shows_more = acknowledged != self.acknowledged_kept && !self.may_show(run);
         let waiting = std::mem::take(&mut self.waiting);
         self.held = Some(HeldOutput {
             number: slice.number,
@@ -226,6 +264,7 @@ impl Keeper {
             has_edit: waiting.has_edit,
         });
         self.acknowledged_begun = acknowledged;
+        self.given_begun = run.world().given().len();
         self.event_begun = run.world().event();
         self.begun_at_ns = real_ns;
         self.is_first = false;
@@ -238,6 +277,7 @@ impl Keeper {
         let held = self.held.take().expect("one is held for each slice in flight");
         assert_eq!(held.number, number, "slices complete in order");
         self.acknowledged_kept = held.acknowledged;
+        self.given_kept = self.given_begun;
         self.saved_ns = held.now_ns;
         self.slices += 1;
         self.is_copying = false;
@@ -257,6 +297,7 @@ impl Keeper {
         waiting.flushes.append(&mut self.waiting.flushes);
         self.waiting = waiting;
         self.acknowledged_begun = self.acknowledged_kept;
+        self.given_begun = self.given_kept;
     }
 
     /// Handles a store that is further ahead than it reported. The next slice contains everything.
@@ -276,6 +317,9 @@ impl Keeper {
         self.begin_again(number, world);
         self.acknowledged_kept = world.operations().acknowledged;
         self.acknowledged_begun = self.acknowledged_kept;
+        // No count of the old run applies, so the next slice is due at once.
+        self.given_begun = usize::MAX;
+        self.given_kept = usize::MAX;
     }
 
     /// Handles the end of a slice that began before [`Keeper::change_run`].

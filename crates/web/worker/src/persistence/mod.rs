@@ -3,7 +3,8 @@
 //! A [`Persistence`] reads a [`Run`] and returns [`Slice`]s, which the shell writes to IndexedDB. It changes the run
 //! only to finish its current nanosecond, and to collect its disks' changes.
 //!
-//! - No reply or frame shows an acknowledged write before the store has it (`keeper`).
+//! - No reply or frame shows an acknowledged write before the store has it, apart from the frames of a seek that
+//!   is under way (`keeper`).
 //! - The store has the open branch with its disks, and the others as scenarios (`branches`). Opening another branch
 //!   therefore writes everything again.
 //! - A store that fails halts the run, until the user tries again or goes on in memory. Nothing is dropped meanwhile.
@@ -137,9 +138,9 @@ impl Persistence {
         self.is_halted() || self.keeper().is_some_and(is_slow)
     }
 
-    /// Whether a frame of this world may be shown at once.
-    pub(crate) fn may_show(&self, world: &World) -> bool {
-        self.keeper().is_none_or(|keeper| keeper.may_show(world))
+    /// Whether a frame may be shown at once.
+    pub(crate) fn may_show(&self, run: &Run) -> bool {
+        self.keeper().is_none_or(|keeper| keeper.may_show(run))
     }
 
     /// Returns the branches that did not fit into the store.

@@ -2,13 +2,18 @@
 //!
 //! A run that has paused at the limit for files goes on until they grow further. The user can therefore still read
 //! from it, stop its load and delete its files. Before a run pauses for lack of memory, it gives up its checkpoints.
+//! Long before that, it thins them out to keep them within their budget.
 
 use sim::engine::Settings;
 use sim::world::World;
+use sim_tools::timeline::Branch;
 use web_protocol::Limit;
 
 use super::{Goal, Player};
 use crate::position::{Position as _, Time};
+
+/// The budget for checkpoints. It holds all that an hour of 200 small writes a second needs.
+const CHECKPOINT_BYTES: u64 = 768_000_000;
 
 /// The limits of a run.
 #[derive(Clone, Copy)]
@@ -19,6 +24,8 @@ pub struct Limits {
     pub file_bytes_max: u64,
     /// The memory in use at which it pauses.
     pub memory_bytes: u64,
+    /// The memory that its checkpoints may take.
+    pub checkpoint_bytes: u64,
     /// Returns the memory that the program uses.
     pub used_memory: fn() -> u64,
 }
@@ -31,6 +38,7 @@ impl Limits {
             // The last events may add more, and the result must still open.
             file_bytes_max: Limit::OPEN_BYTES / 10 * 9,
             memory_bytes: Limit::MEMORY_BYTES,
+            checkpoint_bytes: CHECKPOINT_BYTES,
             used_memory,
         }
     }
@@ -62,6 +70,16 @@ impl Growth {
 
     pub(crate) fn lacks_memory(&self) -> bool {
         self.limits.is_some_and(|limits| (limits.used_memory)() > limits.memory_bytes)
+    }
+
+    /// Whether the checkpoints exceed their budget. They share memory with their run and with each other, so they count
+    /// as all memory beyond what the latest worlds need, which is about one and a half times their files.
+    pub(crate) fn has_too_many_checkpoints(&self, player: &Player) -> bool {
+        let worlds = player.timeline.branches().iter().map(Branch::newest);
+        let worlds = worlds.chain(player.rerun().and_then(|rerun| rerun.what_if.world()));
+        let file_bytes: u64 = worlds.map(World::file_bytes).sum();
+        let allowed = |limits: Limits| limits.checkpoint_bytes + file_bytes / 2 * 3;
+        self.limits.is_some_and(|limits| (limits.used_memory)() > allowed(limits))
     }
 
     /// Returns the limit for files, if it forbids the next event.

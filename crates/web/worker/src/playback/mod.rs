@@ -236,6 +236,7 @@ impl Player {
         {
             self.set_clock(limit);
         }
+        self.timeline.head_for(self.playhead.now().into());
     }
 
     /// Whether this turn passes a quiet time faster than the selected speed.

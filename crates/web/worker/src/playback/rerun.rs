@@ -22,9 +22,13 @@ impl Rerun {
 
     /// Replays a small part, and returns whether that was the last.
     pub(crate) fn advance(&mut self) -> Result<bool, Phrase> {
+        let has_begun = self.what_if.world().is_some();
         let is_done = self.what_if.advance();
-        if let Some(world) = self.what_if.world() {
-            self.lines.extend(self.script.news(world));
+        match self.what_if.world() {
+            Some(world) if has_begun => self.lines.extend(self.script.news(world)),
+            // The unchanged run's console has what came before.
+            Some(world) => self.script.skip_to(world),
+            None => {}
         }
         is_done
     }

@@ -10,11 +10,12 @@ use phrase::{Phrase, say};
 use sim::view::{StepChange, StepsForm};
 use sim_tools::steps::{Edit, WhatIf, settings};
 use sim_tools::timeline::BranchId;
-use web_protocol::{Answer, RequestId, StepsAct};
+use web_protocol::{Answer, ConsoleLine, RequestId, StepsAct};
 
 use super::Run;
 use crate::console::command_in;
 use crate::playback::{Goal, Rerun};
+use crate::position::Time;
 use crate::reply::{Reply, refusal};
 
 /// The ID of a replay that no request waits for. The page shows its refusal as a notice.
@@ -132,6 +133,7 @@ impl Run {
         let left = self.branch();
         let current = self.list.current(&self.player);
         let is_replaced = self.list.steps().all_have_templates(self.commentary());
+        let skipped = what_if.skipped_ns().map(|at_ns| self.journal.answered_by(left, Time(at_ns)));
         let timeline = self.player.timeline_mut();
         let name = timeline.branch().name.clone();
         timeline.foresee(left, what_if.unchanged_curves());
@@ -149,8 +151,8 @@ impl Run {
         }
         *self.journal.groups_mut(branch) = groups;
         *self.journal.commentary_mut(branch) = commentary;
-        for line in lines {
-            self.journal.typed(branch, line);
+        for (line, count) in skipped.into_iter().flatten().chain(lines).zip(1..) {
+            self.journal.typed(branch, ConsoleLine { id: RequestId::MAX - count, ..line });
         }
         self.is_edited = true;
         self.leave_branch();

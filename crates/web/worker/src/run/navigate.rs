@@ -102,6 +102,10 @@ impl Run {
 
     /// Whether a short seek to a step is under way. Its frames would flash the stages that it passes.
     pub(crate) fn is_entering_step(&self) -> bool {
+        // The curves of a change grow from its first moment.
+        if self.is_rerunning() && self.screen.selection.over_time.is_some() {
+            return self.rerun_world().is_none() && self.player.replay_percent().is_none();
+        }
         matches!(
             self.player.goal(),
             Some(Goal::Step(..) | Goal::Note(..) | Goal::Branch(_, Some(_)) | Goal::Edit(_))

@@ -72,7 +72,7 @@ impl Run {
         }
     }
 
-    fn rerun_world(&self) -> Option<&World> {
+    pub(super) fn rerun_world(&self) -> Option<&World> {
         self.player.rerun()?.what_if.world()
     }
 

@@ -17,6 +17,8 @@ use crate::steps::Shown;
 const EVENTS_PER_LOOK: u32 = 16;
 /// Events from before the session was opened that each turn replays.
 const RECALLED_A_TURN: u32 = 64;
+/// The checkpoints that a branch keeps beyond their budget, because other work may have taken the memory.
+const CHECKPOINTS_MIN: usize = 4;
 /// The longest real time for which a reload waits for the page. A page that draws no frame never answers.
 const RELOAD_WAIT_NS: u64 = 2_000_000_000;
 /// A reload's stages need a replay of the whole run. A longer run has them once the user clicks the step.
@@ -186,6 +188,7 @@ impl Run {
             beside.follow(self.player.clock().0, out_of_time);
         }
         self.advance_crash_test(out_of_time);
+        self.thin_checkpoints();
         if !self.make_room() {
             // These are copies of the run, which would go on growing.
             self.screen.beside = None;
@@ -241,12 +244,22 @@ impl Run {
         if self.make_room() { self.growth.exceeded(&self.player) } else { Some(Limit::Memory) }
     }
 
+    fn thin_checkpoints(&mut self) {
+        while self.growth.has_too_many_checkpoints(&self.player)
+            && (self.timeline_mut().drop_checkpoint(CHECKPOINTS_MIN)
+                || self
+                    .player
+                    .rerun_mut()
+                    .is_some_and(|it| it.what_if.drop_checkpoint(CHECKPOINTS_MIN)))
+        {}
+    }
+
     /// Frees memory that only saves time, until the worker is within its limit. Returns whether it is.
     fn make_room(&mut self) -> bool {
         while self.growth.lacks_memory() {
             self.list.stop_looking_ahead();
             let has_freed = self.timeline_mut().free_memory()
-                || self.player.rerun_mut().is_some_and(|rerun| rerun.what_if.free_memory());
+                || self.player.rerun_mut().is_some_and(|rerun| rerun.what_if.drop_checkpoint(0));
             if !has_freed {
                 return false;
             }

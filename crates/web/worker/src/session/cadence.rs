@@ -15,6 +15,8 @@ const FRAME_MS: u32 = 30;
 const HEARTBEAT_FRAME_MS: u32 = 150;
 /// The same while the simulation cannot keep up, and needs the time itself.
 const BEHIND_FRAME_MS: u32 = 100;
+/// The same for a seek that has gone on for longer than [`ATTENTION_MS`]. Its frames mostly show its progress.
+const LONG_SEEK_FRAME_MS: u32 = 400;
 /// The same while a crash test fills its grid. Nothing else moves.
 const GRID_FRAME_MS: u32 = 200;
 /// For how long a session stays responsive after a command.
@@ -55,6 +57,9 @@ impl Cadence {
         let playback = run.playback(false);
         let every_ms = if run.is_crash_testing() {
             GRID_FRAME_MS
+        } else if run.player().is_seeking() && has_passed(self.commanded_ns, real_ns, ATTENTION_MS)
+        {
+            LONG_SEEK_FRAME_MS
         } else if playback.playing && playback.behind || playback.is_running_ahead {
             BEHIND_FRAME_MS
         } else if !self.is_idle(run, real_ns) {

@@ -396,7 +396,7 @@ impl Session {
 
     fn show(&mut self) {
         if self.is_stale
-            && self.persistence.may_show(self.run.shown())
+            && self.persistence.may_show(&self.run)
             && (!self.is_moving() || self.cadence.is_frame_due(&self.run, self.real_ns))
             && !self.run.is_entering_step()
         {

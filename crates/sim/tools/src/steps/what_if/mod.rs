@@ -66,6 +66,9 @@ pub struct WhatIf {
     commentary: Commentary,
     survey: Survey,
     replay: Option<Replay>,
+    /// The last event that the unchanged run had played. Only its console has the responses until then.
+    played_event: u64,
+    skipped_ns: Option<u64>,
 }
 
 impl WhatIf {
@@ -88,7 +91,9 @@ impl WhatIf {
         }
         let survey = Survey::new(timeline, steps, &scenario, groups.clone(), end_ns);
         scenario.lines.retain(|line| matches!(line.statement, Statement::AtEnd(_)));
-        Ok(WhatIf { edit, frame: scenario, commentary, survey, replay: None })
+        let played_event = timeline.newest().event();
+        let frame = scenario;
+        Ok(WhatIf { edit, frame, commentary, survey, replay: None, played_event, skipped_ns: None })
     }
 
     /// Does a small part of the work, and returns whether all is done. After an error, the change is over.
@@ -103,7 +108,8 @@ impl WhatIf {
                 &self.edit.change,
                 self.edit.target,
             )?;
-            self.replay = Some(Replay::new(&self.frame, templates, changed)?);
+            let replay = self.replay.insert(Replay::new(&self.frame, templates, changed)?);
+            self.skipped_ns = replay.skip_unchanged(&self.survey.timeline, self.played_event);
         }
         Ok(false)
     }
@@ -119,15 +125,20 @@ impl WhatIf {
         self.replay.as_ref().map(|replay| replay.timeline.newest())
     }
 
+    /// Returns the time up to which the changed run was taken over from the unchanged one, if any of it was.
+    pub fn skipped_ns(&self) -> Option<u64> {
+        self.skipped_ns
+    }
+
     /// Returns the curves of the unchanged run, as far as the change has needed them.
     pub fn unchanged_curves(&self) -> Curves {
         Curves::of(self.survey.world())
     }
 
-    /// Like [`Timeline::free_memory`], for the runs that the change replays.
-    pub fn free_memory(&mut self) -> bool {
-        let has_freed = self.replay.as_mut().is_some_and(|replay| replay.timeline.free_memory());
-        self.survey.free_memory() || has_freed
+    /// Like [`Timeline::drop_checkpoint`], for the runs that the change replays.
+    pub fn drop_checkpoint(&mut self, kept: usize) -> bool {
+        self.survey.timeline.drop_checkpoint(kept)
+            || self.replay.as_mut().is_some_and(|replay| replay.timeline.drop_checkpoint(kept))
     }
 
     /// Returns the changed run, once all is done, and the position of the changed step.

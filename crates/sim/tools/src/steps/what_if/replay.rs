@@ -1,7 +1,11 @@
-//! Runs templates from the start of a cluster. Each step gets its time once the step before it has begun.
+//! Runs templates. Each step gets its time once the step before it has begun.
+//!
+//! The steps before the changed one would run as they did, so the replay starts at a checkpoint among them. A changed
+//! setting starts a new cluster.
 
 use std::collections::VecDeque;
 
+use ordered::Map;
 use phrase::{Phrase, say};
 use sim::scenario::{AFTERMATH_NS, Action, Scenario, TIME_MAX_NS};
 use sim::world::World;
@@ -12,7 +16,7 @@ use crate::stages::Preview;
 use crate::steps::narration::preview;
 use crate::steps::notes::Notes;
 use crate::steps::{Group, Groups, StepKey, timed};
-use crate::timeline::Timeline;
+use crate::timeline::{Timeline, Wanted};
 
 pub(super) struct Replay {
     pub(super) timeline: Timeline,
@@ -72,6 +76,34 @@ impl Replay {
         })
     }
 
+    /// Goes on from the last checkpoint of the unchanged run that the change cannot affect, up to an event. Returns its
+    /// time, if there is one.
+    pub(super) fn skip_unchanged(&mut self, run: &Timeline, until_event: u64) -> Option<u64> {
+        // The steps after which the replay can start, by the number of lines until then.
+        let mut gaps: Map<u64, (usize, u64)> = Map::new();
+        let mut lines = 0;
+        for (at, template) in self.templates[..self.changed?].iter().enumerate() {
+            let Some(key) = template.key.filter(|_| template.runs()) else { continue };
+            lines += template.now.commands.len() as u64;
+            if !self.needs_stages(at) {
+                gaps.insert(lines, (at, key.at_ns.saturating_add(self.templates[at + 1].gap_ns)));
+            }
+        }
+        self.timeline = run.rewound(|world| {
+            let gap = gaps.get(&world.recorded_count());
+            world.event() <= until_event && gap.is_some_and(|(_, end_ns)| world.now_ns() < *end_ns)
+        })?;
+        let (last, _) = gaps[&self.timeline.newest().recorded_count()];
+        for at in 0..=last {
+            let actions = self.actions.pop_front().expect("each template has its actions");
+            match self.templates[at].key.filter(|_| self.templates[at].runs()) {
+                Some(key) => drop(self.place_at(at, key, &actions[0])),
+                None => self.leave_out(at),
+            }
+        }
+        Some(self.timeline.newest().now_ns())
+    }
+
     pub(super) fn percent(&self) -> u64 {
         percent(self.timeline.newest().now_ns(), self.length_ns)
     }
@@ -94,6 +126,7 @@ impl Replay {
 
     /// Runs some of the events before a time, and returns whether none is left.
     fn run_before(&mut self, at_ns: u64) -> bool {
+        self.timeline.head_for(Wanted::Time(at_ns));
         (0..EVENTS_PER_CALL).any(|_| {
             self.timeline.next_event_ns().is_none_or(|next_ns| next_ns >= at_ns)
                 || self.timeline.step().is_none()
@@ -126,25 +159,39 @@ impl Replay {
     fn place(&mut self, at: usize, actions: Vec<Action>) -> Result<(), Phrase> {
         self.base_ns = self.base_ns.saturating_add(self.templates[at].gap_ns);
         if !self.templates[at].runs() {
-            self.templates[at].key = self.last.and_then(|last| self.templates[last].key);
+            self.leave_out(at);
             return Ok(());
         }
-        self.base_ns = self.start_ns(at);
-        let precedes_left_out = self.templates.get(at + 1).is_some_and(|next| !next.runs());
-        let template = &mut self.templates[at];
-        let offsets = template.now.commands.iter().map(|(after_ns, _)| *after_ns);
-        let times: Vec<u64> =
-            offsets.map(|after_ns| self.base_ns.saturating_add(after_ns)).collect();
+        let at_ns = self.start_ns(at);
+        let recorded = self.timeline.newest().recorded_lines();
+        let rank = recorded.len() - recorded.partition_point(|line| timed(line).0 < at_ns);
+        let times = self.place_at(at, StepKey { at_ns, rank: rank as u64 }, &actions[0]);
         if !times.is_sorted() || times.last() > Some(&TIME_MAX_NS) {
             return Err(say!("A step would come too late for a scenario."));
         }
-        let recorded = self.timeline.newest().recorded_lines();
-        let rank = recorded.len() - recorded.partition_point(|line| timed(line).0 < times[0]);
-        template.key = Some(StepKey { at_ns: times[0], rank: rank as u64 });
+        self.needs_stages = self.needs_stages(at);
+        self.stages = None;
+        self.lines = times.into_iter().zip(actions).collect();
+        Ok(())
+    }
+
+    fn leave_out(&mut self, at: usize) {
+        self.templates[at].key = self.last.and_then(|last| self.templates[last].key);
+    }
+
+    /// Makes a template the last step, with its group. Returns the times of its lines.
+    fn place_at(&mut self, at: usize, key: StepKey, first: &Action) -> Vec<u64> {
+        self.base_ns = key.at_ns;
+        self.last = Some(at);
+        let precedes_left_out = self.templates.get(at + 1).is_some_and(|next| !next.runs());
+        let template = &mut self.templates[at];
+        template.key = Some(key);
+        let offsets = template.now.commands.iter().map(|(after_ns, _)| *after_ns);
+        let times: Vec<u64> = offsets.map(|after_ns| key.at_ns.saturating_add(after_ns)).collect();
         if let Some(group) = &template.group {
             let begins_ns = times[0].saturating_sub(group.wait_ns());
             self.groups.insert(Group { begins_ns, times: times.clone(), ..group.clone() });
-        } else if precedes_left_out && matches!(actions[0], Action::External(_)) {
+        } else if precedes_left_out && matches!(first, Action::External(_)) {
             // Without a group, these lines would join the next lines of external clients.
             self.groups.insert(Group {
                 begins_ns: times[0],
@@ -153,15 +200,16 @@ impl Replay {
                 task: None,
             });
         }
-        let is_added = template.original.is_none();
-        let has_noted_stage = template.notes.as_ref().is_some_and(Notes::has_stage);
+        times
+    }
+
+    /// Whether a template's notes, or the time of the step after it, depend on its stages.
+    fn needs_stages(&self, at: usize) -> bool {
+        let template = &self.templates[at];
         let next = self.templates[at + 1..].iter().find(|template| template.runs());
-        self.needs_stages = is_added
-            || has_noted_stage
-            || next.is_none_or(|next| next.original.is_none() || next.now.anchor.is_some());
-        (self.last, self.stages) = (Some(at), None);
-        self.lines = times.into_iter().zip(actions).collect();
-        Ok(())
+        template.original.is_none()
+            || template.notes.as_ref().is_some_and(Notes::has_stage)
+            || next.is_none_or(|next| next.original.is_none() || next.now.anchor.is_some())
     }
 
     /// Returns the time of a template, and notes whether its stage is gone.

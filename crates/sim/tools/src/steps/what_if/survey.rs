@@ -1,19 +1,22 @@
-//! Runs a copy of a run to its end, and makes a template of each step that has none yet.
+//! Makes a template of each step that has none yet. A copy of the run plays on as far as that needs.
 
 use sim::scenario::Scenario;
 use sim::world::World;
 
 use super::template::{Template, Version, Was};
 use super::{EVENTS_PER_CALL, percent};
+use crate::steps::forecast::Forecast;
 use crate::steps::{Commentary, Groups, Steps, timed};
-use crate::timeline::Timeline;
+use crate::timeline::{Timeline, Wanted};
 
 pub(super) struct Survey {
-    timeline: Timeline,
+    pub(super) timeline: Timeline,
     groups: Groups,
     steps: Steps,
     /// The time of the last line.
     last_ns: u64,
+    /// The copy plays the lines up to this time. The forecast has the outcomes of the others, but no stages.
+    played_ns: u64,
     end_ns: u64,
     templates: Vec<Template>,
     /// The number of steps that have their templates.
@@ -32,13 +35,31 @@ impl Survey {
         let is_whole =
             run.branch().resumed() == 0 && run.newest().action_count() == steps.lines.len();
         let timeline = if is_whole {
-            Timeline::of_branch(run.branch())
+            Timeline::of_branch(run.branch().clone())
         } else {
             Timeline::new(World::of_scenario(scenario))
         };
         let last_ns = steps.lines.last().map_or(0, |line| timed(line).0);
-        let steps = Steps { looks_past_end: true, ..Steps::default() };
-        Survey { timeline, groups, steps, last_ns, end_ns, templates: Vec::new(), done: 0 }
+        // The list may already have run ahead through all lines, which a long load would take seconds to repeat.
+        let has_run_all = |forecast: &Forecast| !forecast.world().has_action_due(u64::MAX);
+        let forecast = steps.forecast.clone().filter(|it| is_whole && has_run_all(it));
+        let last_anchored = (0..steps.count()).rfind(|index| steps.may_have_anchor(*index));
+        let played_ns = match (&forecast, last_anchored) {
+            (None, _) => u64::MAX,
+            (Some(_), Some(index)) => steps.line(steps.list[index].0.lines.start).0,
+            (Some(_), None) => 0,
+        };
+        let steps = Steps { looks_past_end: true, forecast, ..Steps::default() };
+        Survey {
+            timeline,
+            groups,
+            steps,
+            last_ns,
+            played_ns,
+            end_ns,
+            templates: Vec::new(),
+            done: 0,
+        }
     }
 
     pub(super) fn percent(&self) -> u64 {
@@ -50,13 +71,10 @@ impl Survey {
         self.steps.furthest(&self.timeline)
     }
 
-    pub(super) fn free_memory(&mut self) -> bool {
-        self.timeline.free_memory()
-    }
-
     /// Does a small part of the work, and returns the templates at its end.
     pub(super) fn advance(&mut self, commentary: &Commentary) -> Option<Vec<Template>> {
-        if self.timeline.newest().has_action_due(u64::MAX) {
+        if self.timeline.newest().has_action_due(self.played_ns) {
+            self.timeline.head_for(Wanted::Time(self.played_ns.min(self.last_ns)));
             (0..EVENTS_PER_CALL).for_each(|_| _ = self.timeline.step());
             return None;
         }

@@ -21,6 +21,7 @@ impl Tab {
             file_bytes: 10 * MB,
             file_bytes_max: 22 * MB,
             memory_bytes: 100 * MB,
+            checkpoint_bytes: 50 * MB,
             used_memory: || USED_MEMORY.get(),
         });
         self

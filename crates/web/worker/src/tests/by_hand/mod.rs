@@ -5,6 +5,7 @@ mod crash_test;
 mod interrupt;
 mod kinds;
 mod limits;
+mod long_runs;
 mod notes;
 mod offers;
 mod outcomes;
