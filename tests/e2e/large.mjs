@@ -1,9 +1,11 @@
 // Tests clusters that approach or exceed the worker's memory, and edits whose replay is long.
 
 import { stat } from "node:fs/promises";
-import { Profile, SCREEN, Visitor, bystander, check, inDatabase, launchBrowser, same, until } from "./harness.mjs";
+import { SCREEN, Visitor, bystander, check, inDatabase, launchBrowser, same, until } from "./harness.mjs";
 import { session } from "./keeping.mjs";
 import { picture } from "./looks.mjs";
+import { onDisk, peak, saveCopy } from "./on-disk.mjs";
+import { runLoad } from "./over-time.mjs";
 import { visit } from "./session.mjs";
 
 const MB = 1e6;
@@ -14,26 +16,6 @@ const ONLY_WAL = "cluster etcd nodes=1 seed=1 auto-compaction=1s";
 
 const button = (place, name) => place.getByRole("button", { name, exact: true });
 const notice = ({ page }, hasText) => page.locator(".notice", { hasText });
-
-/** Runs a test in a profile on disk, since a private window keeps IndexedDB in memory. */
-async function onDisk(address, test) {
-  const profile = await Profile.create();
-  try {
-    const context = await profile.open();
-    await context.route("**/worker_loader-*.js", async (route) => {
-      const response = await route.fetch();
-      await route.fulfill({ response, body: (await response.text()).replace("await init", "self.wasm = await init") });
-    });
-    const visitor = await Visitor.arrive(context, address);
-    await test(visitor, context);
-    same(visitor.noise, [], "errors in the browser's console");
-  } finally {
-    await profile.close();
-  }
-}
-
-/** Returns the peak of the worker's memory. WebAssembly memory never shrinks. */
-const peak = ({ page }) => page.workers()[0].evaluate(() => self.wasm.memory.buffer.byteLength);
 
 async function download({ page }, control) {
   const coming = page.waitForEvent("download", { timeout: PATIENCE_MS });
@@ -82,9 +64,7 @@ const pausesAndReopens = (cluster, load) => async (visitor) => {
   await visitor.call("load", cluster);
   await visitor.hurry();
   await visitor.output(cluster.includes("etcd") ? "put /first word" : "create /first word");
-  await visitor.choose("cluster", "Save a copy");
-  await visitor.page.locator(".sessions-card [data-on=true]").waitFor();
-  await visitor.page.keyboard.press("Escape");
+  await saveCopy(visitor);
   await visitor.run(load);
   await notice(visitor, "The run is paused").waitFor({ timeout: PATIENCE_MS });
   same((await visitor.state()).playing, false, "whether it plays");
@@ -200,6 +180,36 @@ async function editSurvives(visitor) {
   same(await visitor.output("get k"), "k\nnew", "the edited write");
 }
 
+async function anHour(visitor) {
+  const { page } = visitor;
+  const SECONDS = 3_600;
+  const seconds = async () => Number((await visitor.state()).virtual_ns) / 1e9;
+  const position = async (event) => {
+    await visitor.call("seek", event);
+    return visitor.call("fingerprint");
+  };
+  await visitor.call("load", "cluster etcd nodes=3 seed=1 auto-compaction=1m");
+  await visitor.hurry();
+  await saveCopy(visitor);
+  await visitor.output("put first word");
+  await runLoad(visitor, SECONDS, 200);
+  await until("the load's end", async () => (await seconds()) > SECONDS, PATIENCE_MS);
+  await page.locator("[data-growing=false]").waitFor({ timeout: PATIENCE_MS });
+  await visitor.call("flushed");
+  await picture(visitor, "laptop", "an-hour");
+  same((await visitor.call("steps")).at(-1).outcome, "720,000 OK", "the load's outcome");
+  const early = Math.round((await visitor.state()).event / 10);
+  const fingerprint = await position(early);
+  check((await peak(visitor)) < 2_000 * MB, `the worker took ${(await peak(visitor)) / MB} MB`);
+
+  await page.reload();
+  await visitor.ready();
+  await answers(visitor, "get first");
+  same(await visitor.output("get first"), "first\nword", "the write before the load");
+  check((await seconds()) > SECONDS, "the clock goes on after the load");
+  same(await position(early), fingerprint, "the past after a reload");
+}
+
 const onItsOwn = (claim, test) => ({
   claim: `large: ${claim}`,
   alone: true,
@@ -214,5 +224,6 @@ export const large = [
   onItsOwn("ZooKeeper pauses at the limit, and reopens", pausesAndReopens("cluster zookeeper seed=1", HEAVY_LOAD)),
   onItsOwn("the ZooKeeper preset reopens after a long load", presetLevelsOff),
   onItsOwn("a cluster that cannot open is saved to a file and deleted", tooLarge),
+  onItsOwn("an hour at 200 writes a second plays, saves, reloads and rewinds", anHour),
   onItsOwn("a seek into a heavy load ends at the limit", heavyLink),
 ];

@@ -11,10 +11,11 @@ const LESSONS = { "growing-database": "writes refused", "compact-and-defragment"
 const lane = (page, name) => page.locator(`[data-lane=${name}]`);
 export const says = (page, hasText) => page.locator(".of-sizes .sentence", { hasText }).waitFor();
 
-export async function runLoad(visitor, seconds) {
+export async function runLoad(visitor, seconds, rate) {
   const { page } = visitor;
   await visitor.leader();
   await visitor.press("Over time");
+  if (rate) await page.getByLabel("writes a second").fill(String(rate));
   await page.getByLabel("Unit").selectOption("seconds");
   await page.getByLabel("Duration").fill(String(seconds));
   await visitor.press("Run the load");
