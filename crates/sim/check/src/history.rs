@@ -20,11 +20,11 @@ use super::linearizability::carried::{self, Carried};
 use super::linearizability::{Bounds, Operation, Start, Verdict, Window, decide_from};
 use super::{CheckResults, RequestSent};
 
-/// What an operation weighs without its keys and values.
+/// The memory of an operation, without its keys and values.
 const OPERATION_BYTES: usize = 512;
-/// The weight of the new operations in a window.
+/// The memory of the new operations in a window.
 const WINDOW_BYTES: usize = 4_096 * OPERATION_BYTES;
-/// The weight of the operations of unknown outcome that are kept. The oldest are dropped first.
+/// The memory of the operations of unknown outcome that are kept. The oldest are dropped first.
 const UNKNOWN_BYTES_MAX: usize = 65_536 * OPERATION_BYTES;
 /// An operation that is in flight for more invocations and returns no longer holds back the horizon.
 const FLIGHT_TICKS_MAX: u64 = 100_000;
@@ -46,7 +46,7 @@ pub(crate) struct RecordedOperation {
     pub(crate) command: Arc<Command>,
     /// The invocation time, on a logical clock.
     pub(crate) invoked: u64,
-    /// The weight of the request.
+    /// The memory of the request.
     bytes: usize,
     end: End,
 }
@@ -74,7 +74,7 @@ impl RecordedOperation {
 #[derive(Clone, Debug)]
 enum End {
     InFlight,
-    /// The client has given up. The operation may still take effect.
+    /// The client has stopped waiting. The operation may still take effect.
     Unknown,
     /// The operation did not take effect.
     NotDone,
@@ -114,7 +114,7 @@ pub(crate) struct History {
     translate: Translate,
     /// The open window, in the order of invocation.
     operations: SharedList<RecordedOperation>,
-    /// Maps the request ID of each retry to that of the first request.
+    /// Maps the request ID of each retry to the first request's ID.
     retries: SharedMap<u64, u64>,
     /// The logical clock that orders invocations and returns.
     clock: u64,
@@ -122,7 +122,7 @@ pub(crate) struct History {
     past: Past,
     /// The horizon at which the last window closed.
     horizon: u64,
-    /// The weight that the open window can still take.
+    /// The memory that the open window can still take.
     room_bytes: usize,
     window_bytes: usize,
     /// Whether an operation was dropped that may still take effect.
@@ -227,8 +227,8 @@ impl History {
     /// Returns the open window's operations, and the name and the past of each key.
     fn window(&self) -> (Vec<Operation>, Vec<Bytes>, Vec<Carried>) {
         let (mut operations, names) = (self.translate)(&self.operations, &self.past);
-        // Such an operation may have taken effect at a time whose state is forgotten. Its write to another key outlasts
-        // that state.
+        // An operation from before the horizon may have read a state that is forgotten, so its preconditions cannot be
+        // checked. They stay if it has no response and uses one key, since a later write has then hidden its effect.
         for operation in operations.iter_mut().filter(|it| it.invoked < self.horizon) {
             if operation.returned.is_some() || operation.has_several_keys() {
                 operation.branches.iter_mut().for_each(|branch| branch.sees.clear());

@@ -153,7 +153,7 @@ fn a_correct_store_passes_in_windows_of_any_size() {
     }
 }
 
-/// The reads that windows miss are those of a write whose order among concurrent ones an earlier window has fixed.
+/// Windows miss a read that only contradicts the order of concurrent writes in an earlier window.
 #[test]
 fn windows_find_nearly_every_stale_read_of_a_value_from_an_earlier_window() {
     let mut stale = 0;

@@ -61,7 +61,7 @@ impl Names {
         next
     }
 
-    /// Returns a number that is neither that of an absent key, nor the search's mark for an unknown value.
+    /// Returns a value's number. The lowest number means an absent key, and the highest an unknown value.
     pub(super) fn value(value: &Bytes) -> Value {
         xxh3_64(value).clamp(1, Value::MAX - 1)
     }

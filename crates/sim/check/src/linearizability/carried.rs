@@ -5,8 +5,8 @@
 //! The other writes open the next window that uses their key, at their own times and without their preconditions.
 //!
 //! Every order of the whole history is thus an order of each window, so a window that fails is a real violation. The
-//! converse has one gap: concurrent writes at the end of a window may take another order in the next, unless a read has
-//! already told them apart.
+//! converse has one gap: concurrent operations may take one order in a window and another in the next, unless a read
+//! before the horizon has told their writes apart.
 
 use ordered::Map;
 

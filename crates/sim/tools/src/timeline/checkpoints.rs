@@ -2,7 +2,7 @@
 //!
 //! Checkpoints are spaced by [work](work_between), so that the replay to any point takes less than a twentieth of the
 //! run. They get closer towards the point that the user sees, so that a step back is quick. After each one, the world
-//! must copy whatever it changes, so a run on its way to a destination makes close checkpoints only near the end.
+//! must copy whatever it changes, so a seek makes close checkpoints only near its destination.
 
 use std::sync::Arc;
 

@@ -147,7 +147,7 @@ impl History {
         event
     }
 
-    /// Records the latest event of the run, which is on its way to `destination`.
+    /// Records the latest event of the run. `destination` is the target of its seek.
     pub(super) fn note(&mut self, world: &mut World, destination: Option<&Wanted>) {
         self.violations = self.note_event(world, self.violations);
         self.checkpoints.follow(world, world, destination);

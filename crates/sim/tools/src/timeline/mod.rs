@@ -58,7 +58,7 @@ pub struct Timeline {
     next_id: BranchId,
     /// The displayed world, if it is not the latest.
     earlier: Option<World>,
-    /// Where the displayed world is on its way to. Nobody looks at the events before that.
+    /// The target of the last seek. The events long before it need few checkpoints.
     destination: Option<Wanted>,
     /// The replay of the run from before the world was resumed.
     recalled: Option<World>,

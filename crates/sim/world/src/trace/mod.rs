@@ -223,7 +223,7 @@ pub struct Trace {
 enum Keeps {
     /// The latest records.
     Records,
-    /// Only notable records, and those of the last event.
+    /// Only notable records, and the last event's records.
     LastEvent,
     /// Only notable records and marks.
     Marks,

@@ -78,6 +78,7 @@ fn a_load_that_runs_ahead_is_shown_as_it_grows_and_stored_in_large_steps() {
     let mut tab = Tab::by_hand("etcd");
     let slices = |tab: &Tab| tab.shelf.read().slice;
     let before = slices(&tab);
+    let began_ns = tab.real_ns;
     tab.start(Task::SteadyLoad(SteadyLoad { rate: 200, keys: 50, value_bytes: 100, seconds: 10 }));
     let mut shown = Vec::new();
     while tab.session.run().player().is_seeking() {
@@ -86,7 +87,9 @@ fn a_load_that_runs_ahead_is_shown_as_it_grows_and_stored_in_large_steps() {
     }
     shown.dedup();
     let written = slices(&tab) - before;
-    assert!(shown.len() as u64 > 10 * written, "{} frames, {written} slices", shown.len());
+    let seconds = (tab.real_ns - began_ns) / SECOND_NS;
+    assert!(seconds > 20 && written <= 1 + seconds / 4, "{written} slices in {seconds} s");
+    assert!(shown.len() as u64 >= 2 * seconds, "{} frames in {seconds} s", shown.len());
 
     // The last frame waits for the store, so a reload has all that it shows.
     while tab.acknowledged_shown < 2_000 {
