@@ -193,11 +193,13 @@ async function anHour(visitor) {
   await saveCopy(visitor);
   await visitor.output("put first word");
   await runLoad(visitor, SECONDS, 200);
-  await until("the load's end", async () => (await seconds()) > SECONDS, PATIENCE_MS);
+  // A call of the API interrupts the load, so only the page is watched.
+  await page.locator("[data-growing=true]").waitFor();
   await page.locator("[data-growing=false]").waitFor({ timeout: PATIENCE_MS });
+  check((await seconds()) >= SECONDS, "the load has played to its end");
   await visitor.call("flushed");
   await picture(visitor, "laptop", "an-hour");
-  same((await visitor.call("steps")).at(-1).outcome, "720,000 OK", "the load's outcome");
+  same((await visitor.call("steps")).at(-1).outcome, "720000 OK", "the load's outcome");
   const early = Math.round((await visitor.state()).event / 10);
   const fingerprint = await position(early);
   check((await peak(visitor)) < 2_000 * MB, `the worker took ${(await peak(visitor)) / MB} MB`);

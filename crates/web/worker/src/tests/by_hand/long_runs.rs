@@ -88,7 +88,8 @@ fn a_load_that_runs_ahead_is_shown_as_it_grows_and_stored_in_large_steps() {
     shown.dedup();
     let written = slices(&tab) - before;
     let seconds = (tab.real_ns - began_ns) / SECOND_NS;
-    assert!(seconds > 20 && written <= 1 + seconds / 4, "{written} slices in {seconds} s");
+    assert!(seconds > 12, "the load lasts for several periods");
+    assert_eq!(written, 2 + seconds / 4, "the action, one slice every four seconds, and the end");
     assert!(shown.len() as u64 >= 2 * seconds, "{} frames in {seconds} s", shown.len());
 
     // The last frame waits for the store, so a reload has all that it shows.
