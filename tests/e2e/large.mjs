@@ -199,10 +199,11 @@ async function anHour(visitor) {
   check((await seconds()) >= SECONDS, "the load has played to its end");
   await visitor.call("flushed");
   await picture(visitor, "laptop", "an-hour");
-  same((await visitor.call("steps")).at(-1).outcome, "720000 OK", "the load's outcome");
-  const early = Math.round((await visitor.state()).event / 10);
+  const load = (await visitor.call("steps")).findLast(({ outcome }) => outcome);
+  same(load.outcome, `${200 * SECONDS} OK`, "the load's outcome");
+  const early = Math.round(Number((await visitor.state()).event) / 10);
   const fingerprint = await position(early);
-  check((await peak(visitor)) < 2_000 * MB, `the worker took ${(await peak(visitor)) / MB} MB`);
+  const bytes = await peak(visitor);
 
   await page.reload();
   await visitor.ready();
@@ -210,6 +211,7 @@ async function anHour(visitor) {
   same(await visitor.output("get first"), "first\nword", "the write before the load");
   check((await seconds()) > SECONDS, "the clock goes on after the load");
   same(await position(early), fingerprint, "the past after a reload");
+  check(bytes < 2_000 * MB, `the worker took ${bytes / MB} MB`);
 }
 
 const onItsOwn = (claim, test) => ({

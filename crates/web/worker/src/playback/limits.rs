@@ -12,8 +12,8 @@ use web_protocol::Limit;
 use super::{Goal, Player};
 use crate::position::{Position as _, Time};
 
-/// The budget for checkpoints. It holds all that an hour of 200 small writes a second needs.
-const CHECKPOINT_BYTES: u64 = 768_000_000;
+/// The budget for checkpoints. It keeps an hour of 200 writes a second below 2,000 MB.
+const CHECKPOINT_BYTES: u64 = 640_000_000;
 
 /// The limits of a run.
 #[derive(Clone, Copy)]
