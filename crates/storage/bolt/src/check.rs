@@ -4,11 +4,14 @@
 //! The walk is iterative and always terminates. Each page is entered once, which breaks cycles. The number of elements
 //! is limited by the file size, which bounds overlapping elements.
 
+use std::borrow::Cow;
+
 use bytes::Bytes;
 use phrase::text;
 
 use super::bucket::{Bucket, Root};
 use super::cursor::DEPTH_MAX;
+use super::outline::{Outline, Stored, prefetch};
 use super::page::{ELEMENT_BYTES, HEADER_BYTES, Page};
 use super::{Fault, File, PageKind, Problem};
 
@@ -53,30 +56,38 @@ pub struct Statistics {
     pub leaf_bytes_in_use: u64,
 }
 
+/// Receives the pairs of a top-level bucket during a check, which saves a second pass over the file. The keys ascend
+/// unless the check fails.
+pub struct BucketVisitor<'a> {
+    /// The bucket's name.
+    pub name: &'a [u8],
+    /// Gets each key with its value.
+    pub visit: &'a mut dyn FnMut(&[u8], &Stored<'_>),
+}
+
 pub(super) fn check(file: &File) -> Check {
-    walk(file).finish().0
+    check_and_free(file, None).0
 }
 
 /// Runs the check and also returns the unused pages as (first page, count) runs.
-pub(super) fn check_and_free(file: &File) -> (Check, Vec<(u64, u64)>) {
-    walk(file).finish()
-}
-
-fn walk(file: &File) -> Walk<'_> {
-    let mut walk = Walk::new(file);
+pub(super) fn check_and_free(
+    file: &File,
+    visitor: Option<BucketVisitor<'_>>,
+) -> (Check, Vec<(u64, u64)>) {
+    let mut walk = Walk::new(file, visitor);
     walk.claim_metas();
     walk.claim_freelist();
     // The parity of the transaction ID selects the meta page.
     let meta = file.meta().transaction & 1;
     let root = PageReference { page: meta, offset: file.offset(meta) + META_ROOT };
-    walk.tree(file.meta().root, root, true);
+    walk.tree(file.meta().root, root, BucketKind::Root);
     while let Some(step) = walk.open.pop() {
         if walk.is_over() {
             break;
         }
         walk.enter(&step);
     }
-    walk
+    walk.finish()
 }
 
 /// How a page is used.
@@ -103,6 +114,15 @@ impl PageReference {
 /// Offset of the root page ID in a meta page.
 const META_ROOT: u64 = 32;
 
+/// The bucket that a page belongs to.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum BucketKind {
+    Root,
+    /// The one that the [`BucketVisitor`] names.
+    Visited,
+    Other,
+}
+
 /// A page to visit, with the constraints that its parent branch sets.
 struct Step {
     /// The location of the reference to this page.
@@ -110,15 +130,16 @@ struct Step {
     page: u64,
     /// Depth in the bucket's tree. The root page has depth 1.
     depth: u64,
-    is_of_root_bucket: bool,
+    bucket: BucketKind,
     /// Inclusive lower bound for keys.
     from: Bytes,
     /// Exclusive upper bound for keys.
     to: Option<Bytes>,
 }
 
-struct Walk<'a> {
+struct Walk<'a, 'v> {
     file: &'a File,
+    visitor: Option<BucketVisitor<'v>>,
     uses: Vec<PageUse>,
     open: Vec<Step>,
     /// How many more elements can fit in the file.
@@ -126,12 +147,13 @@ struct Walk<'a> {
     found: Check,
 }
 
-impl<'a> Walk<'a> {
-    fn new(file: &'a File) -> Walk<'a> {
+impl<'a, 'v> Walk<'a, 'v> {
+    fn new(file: &'a File, visitor: Option<BucketVisitor<'v>>) -> Self {
         let pages = usize::try_from(file.pages_in_file()).unwrap_or(usize::MAX);
         let elements_left = file.len() / ELEMENT_BYTES as u64;
         Walk {
             file,
+            visitor,
             uses: vec![PageUse::Unknown; pages],
             open: Vec::new(),
             elements_left,
@@ -208,14 +230,14 @@ impl<'a> Walk<'a> {
         is_new
     }
 
-    fn tree(&mut self, page: u64, by: PageReference, is_of_root_bucket: bool) {
+    fn tree(&mut self, page: u64, by: PageReference, bucket: BucketKind) {
         let from = Bytes::new();
-        self.open.push(Step { by, page, depth: 1, is_of_root_bucket, from, to: None });
+        self.open.push(Step { by, page, depth: 1, bucket, from, to: None });
     }
 
     fn enter(&mut self, step: &Step) {
-        let page = match self.file.page(step.page) {
-            Ok(page) => page,
+        let outline = match Outline::read(self.file, step.page) {
+            Ok(outline) => outline,
             Err(Problem { fault: Fault::OutOfBounds { high_water }, .. })
                 if step.page >= high_water =>
             {
@@ -226,7 +248,8 @@ impl<'a> Walk<'a> {
             }
             Err(problem) => return self.report(problem),
         };
-        if !self.reach(&page) {
+        let page = &outline.page;
+        if !self.reach(page) {
             return;
         }
         if let Some(fault) = page.stray_flags() {
@@ -240,15 +263,15 @@ impl<'a> Walk<'a> {
             self.report(page.problem(Fault::Empty));
         }
         match page.kind {
-            PageKind::Branch => self.branch(&page, step),
+            PageKind::Branch => self.branch(page, step),
             PageKind::Leaf => {
                 let statistics = &mut self.found.statistics;
                 statistics.leaf_pages += 1;
                 statistics.leaf_overflow_pages += u64::from(page.overflow);
-                if !step.is_of_root_bucket {
+                if step.bucket != BucketKind::Root {
                     statistics.depth = statistics.depth.max(step.depth);
                 }
-                self.leaf(&page, step, false);
+                self.leaf(&outline, step, false);
             }
             found @ (PageKind::Meta | PageKind::Freelist) => {
                 let expected = Fault::OF_TREE;
@@ -281,40 +304,47 @@ impl<'a> Walk<'a> {
             if let Some(before) = children.last_mut() {
                 before.to = Some(element.key.clone());
             }
-            let &Step { depth, is_of_root_bucket, .. } = step;
+            let &Step { depth, bucket, .. } = step;
             let (depth, to) = (depth + 1, step.to.clone());
             children.push(Step {
                 by: PageReference::of(page, index),
                 page: element.child,
                 depth,
-                is_of_root_bucket,
+                bucket,
                 from: element.key,
                 to,
             });
         }
         self.found.statistics.branch_bytes_in_use += bytes as u64;
+        if step.bucket == BucketKind::Visited {
+            prefetch(self.file, children.iter().map(|child| child.page));
+        }
         self.open.extend(children.into_iter().rev());
     }
 
-    fn leaf(&mut self, page: &Page, step: &Step, is_inline: bool) {
+    fn leaf(&mut self, outline: &Outline<'_>, step: &Step, is_inline: bool) {
+        let page = &outline.page;
         self.check_count(page);
-        let mut before = None;
+        let mut before: Option<Cow<'_, [u8]>> = None;
         let mut bytes = HEADER_BYTES;
         for index in 0..page.len() {
             if self.is_over() || !self.spend(page) {
                 return;
             }
-            let (key, value, is_bucket) = match page.lent(index) {
+            let (key, value, is_bucket) = match outline.element(index) {
                 Ok(element) => element,
                 Err(problem) => {
                     self.report(problem);
                     continue;
                 }
             };
-            bytes += ELEMENT_BYTES + key.len() + value.len();
-            self.check_key(page, index, key, before, step);
+            bytes += ELEMENT_BYTES + key.len() + value.size();
+            self.check_key(page, index, &key, before.as_deref(), step);
             if !is_bucket {
                 self.found.statistics.keys += 1;
+                if let (BucketKind::Visited, Some(visitor)) = (step.bucket, &mut self.visitor) {
+                    (visitor.visit)(&key, &value);
+                }
             } else if is_inline {
                 self.report(page.element_problem(index, Fault::BucketInInline { index }));
             } else {
@@ -322,7 +352,10 @@ impl<'a> Walk<'a> {
                     .leaf(index)
                     .and_then(|it| Bucket::of_element(self.file, page, index, &it))
                 {
-                    Ok(bucket) => self.bucket(&bucket, PageReference::of(page, index)),
+                    Ok(bucket) => {
+                        let kind = self.kind_of(step.bucket, &key);
+                        self.bucket(&bucket, PageReference::of(page, index), kind);
+                    }
                     Err(problem) => self.report(problem),
                 }
             }
@@ -333,19 +366,23 @@ impl<'a> Walk<'a> {
         }
     }
 
-    fn bucket(&mut self, bucket: &Bucket<'_>, by: PageReference) {
+    fn kind_of(&self, parent: BucketKind, name: &[u8]) -> BucketKind {
+        let is_named = self.visitor.as_ref().is_some_and(|visitor| visitor.name == name);
+        if parent == BucketKind::Root && is_named { BucketKind::Visited } else { BucketKind::Other }
+    }
+
+    fn bucket(&mut self, bucket: &Bucket<'_>, by: PageReference, kind: BucketKind) {
         self.found.statistics.buckets += 1;
         match bucket.root() {
-            Root::Page(page) => self.tree(*page, by, false),
+            Root::Page(page) => self.tree(*page, by, kind),
             Root::Inline(page) => {
                 let statistics = &mut self.found.statistics;
                 statistics.inline_buckets += 1;
                 statistics.depth = statistics.depth.max(1);
                 if page.kind == PageKind::Leaf {
-                    let (depth, is_of_root_bucket) = (1, false);
                     let from = Bytes::new();
-                    let step = Step { by, page: page.id, depth, is_of_root_bucket, from, to: None };
-                    self.leaf(page, &step, true);
+                    let step = Step { by, page: page.id, depth: 1, bucket: kind, from, to: None };
+                    self.leaf(&Outline::of_whole(self.file, page.clone()), &step, true);
                 } else {
                     let (expected, found) = (text!("page" => "a leaf"), page.kind);
                     self.report(page.problem(Fault::WrongType { expected, found }));

@@ -118,6 +118,21 @@ impl Compact {
         Ok(CompactProgress::Waiting(Box::new(self)))
     }
 
+    /// Blocks until the copy has replaced the original, and returns it. See [`Disk::wait`].
+    pub fn wait(self, disk: &mut Disk) -> Result<Db, DbError> {
+        let mut waiting = Some(self);
+        let mut copy = None;
+        disk.wait(|disk, ticket| {
+            match waiting.take().map(|compact| compact.on_synced(ticket, disk)).transpose()? {
+                Some(CompactProgress::Waiting(compact)) => waiting = Some(*compact),
+                Some(CompactProgress::Done(db)) => copy = Some(*db),
+                None => {}
+            }
+            Ok::<(), DbError>(())
+        })?;
+        Ok(copy.expect("the copy waits only for syncs"))
+    }
+
     fn rename(&self, disk: &mut Disk) -> Result<Phase, DbError> {
         disk.rename(&self.temporary, &self.path)?;
         Ok(Phase::Rename(disk.sync_dir(directory_of(&self.path))?))

@@ -10,7 +10,7 @@ use super::free_pages::FreePages;
 use super::meta::Meta;
 use super::node::Node;
 use super::tx::{BucketId, Tx};
-use super::{File, OpenError, Problem, Stream, check, freelist};
+use super::{BucketVisitor, File, OpenError, Problem, Stream, check, freelist};
 
 /// Options that control the file layout.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -100,8 +100,18 @@ impl Db {
     /// bbolt checks less: it accepts elements that extend past their page and, before 1.3.7, keys that are out of
     /// order.
     pub fn open(disk: &Disk, id: FileId, options: DbOptions) -> Result<Db, DbError> {
+        Db::open_and_visit(disk, id, options, None)
+    }
+
+    /// Like [`Db::open`], and reads one bucket in the same pass.
+    pub fn open_and_visit(
+        disk: &Disk,
+        id: FileId,
+        options: DbOptions,
+        visitor: Option<BucketVisitor<'_>>,
+    ) -> Result<Db, DbError> {
         let file = File::open_mapped(disk.map(id)?)?;
-        let (check, runs) = check::check_and_free(&file);
+        let (check, runs) = check::check_and_free(&file, visitor);
         // bbolt does not notice uncounted elements.
         let is_harmful = |problem: &&Problem| {
             !problem.fault.is_uncounted()

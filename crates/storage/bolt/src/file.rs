@@ -219,6 +219,23 @@ impl File {
         if is_page { self.image.lent(self.offset(id), self.page_bytes()) } else { None }
     }
 
+    /// Borrows the bytes from `offset` to the end of its page, or none if that needs a copy.
+    pub(super) fn rest_of_page(&self, offset: u64) -> &[u8] {
+        let len = self.page_bytes() - offset % self.page_bytes();
+        self.image.lent(offset, len).unwrap_or_default()
+    }
+
+    /// Reads a leaf without its overflow pages, if that saves a copy. `None` for any other page, or a damaged header.
+    pub(super) fn start_of_leaf(&self, id: u64) -> Option<Page> {
+        let offset = self.offset(id);
+        let size = self.leaf_pages(id).filter(|pages| *pages > 1)? * self.page_bytes();
+        if !self.image.is_mapped(offset, size) {
+            return None;
+        }
+        let first = self.image.range(offset, self.page_bytes()).ok()?;
+        Page::new(id, offset, first).ok()?.continued(size.try_into().ok()?)
+    }
+
     /// Returns the length of a leaf in pages, from its header alone. `None` for any other page, or a damaged header.
     pub(super) fn leaf_pages(&self, id: u64) -> Option<u64> {
         let header = Header::parse(&self.image.head::<HEADER_BYTES>(self.offset(id)).ok()?);

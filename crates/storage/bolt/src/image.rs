@@ -64,6 +64,13 @@ impl Image {
         self.len
     }
 
+    /// Whether reading this range would copy it from the simulated disk, and could not fail.
+    pub(super) fn is_mapped(&self, offset: u64, len: u64) -> bool {
+        matches!(self.source, Source::Mapped(_))
+            && len <= FILL_BYTES_MAX
+            && offset.saturating_add(len) <= self.len
+    }
+
     /// Reads `N` bytes at `offset`. The range must be within the file.
     pub(super) fn head<const N: usize>(&self, offset: u64) -> Result<[u8; N], ReadError> {
         if let Source::Mapped(mapping) = &self.source {

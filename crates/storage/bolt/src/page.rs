@@ -1,6 +1,7 @@
 //! Parses a page, including its overflow pages, and its elements.
 
 use std::fmt;
+use std::ops::Range;
 
 use bytes::Bytes;
 
@@ -88,7 +89,10 @@ pub(super) struct Page {
     /// The number of overflow pages.
     pub(super) overflow: u32,
     count: u16,
+    /// All bytes, except in an [`Outline`](super::outline::Outline).
     bytes: Bytes,
+    /// The length with the overflow pages.
+    size: usize,
 }
 
 /// A key and its child page.
@@ -123,7 +127,18 @@ impl Page {
             let (count, bytes) = (u64::from(count), bytes.len() as u64);
             return Err(problem(Fault::TooManyElements { count, bytes }));
         }
-        Ok(Page { id, offset, kind, flags, overflow, count, bytes })
+        Ok(Page { id, offset, kind, flags, overflow, count, size: bytes.len(), bytes })
+    }
+
+    /// Treats these bytes as the start of a leaf of `size` bytes. Returns `None` if they lack an element header, even an
+    /// uncounted one, or if an element is a bucket.
+    pub(super) fn continued(self, size: usize) -> Option<Page> {
+        let has_headers = self.len() > 0 && {
+            let first_key = u32_at(&self.bytes, element_at(0) + 4) as usize;
+            first_key <= self.bytes.len() - element_at(0)
+        };
+        let is_plain = (0..self.len()).all(|index| self.bytes[element_at(index)] & 1 == 0);
+        (has_headers && is_plain).then_some(Page { size, ..self })
     }
 
     /// The number of elements.
@@ -163,7 +178,7 @@ impl Page {
         for index in 0..count.into() {
             end += extent(index).filter(|(start, _)| *start == end)?.1;
         }
-        (end <= self.bytes.len() as u64).then(|| Page { count, ..self.clone() })
+        (end <= self.size as u64).then(|| Page { count, ..self.clone() })
     }
 
     /// Returns a problem if the header's count hides elements.
@@ -208,11 +223,21 @@ impl Page {
 
     /// Borrows the key and value of a leaf element, and returns whether the value is a bucket.
     pub(super) fn lent(&self, index: usize) -> Result<(&[u8], &[u8], bool), Problem> {
+        let (key, value, is_bucket) = self.extents(index)?;
+        Ok((&self.bytes[key], &self.bytes[value], is_bucket))
+    }
+
+    /// Like [`Page::lent`], but returns where the key and the value are in the page.
+    #[inline]
+    pub(super) fn extents(
+        &self,
+        index: usize,
+    ) -> Result<(Range<usize>, Range<usize>, bool), Problem> {
         let at = self.element(index);
         let [flags, pos, key_bytes, value_bytes] = fields(&self.bytes, at);
         let (start, middle) = self.bounds(index, pos, 0, key_bytes)?;
         let (_, end) = self.bounds(index, pos, key_bytes, value_bytes)?;
-        Ok((&self.bytes[start..middle], &self.bytes[middle..end], flags & 1 != 0))
+        Ok((start..middle, middle..end, flags & 1 != 0))
     }
 
     /// Counts the leading elements for which `is_below` is true.
@@ -281,7 +306,7 @@ impl Page {
         let end = start + u64::from(len);
         let outside = || self.element_problem(index, Fault::ElementOutOfPage { index });
         let range = usize::try_from(start).ok().zip(usize::try_from(end).ok());
-        range.filter(|(_, end)| *end <= self.bytes.len()).ok_or_else(outside)
+        range.filter(|(_, end)| *end <= self.size).ok_or_else(outside)
     }
 }
 

@@ -29,7 +29,8 @@ pub struct FreedPair {
 impl File {
     /// Finds the pages that no bucket uses. This reads the whole tree.
     pub fn unused(&self) -> Unused {
-        let runs = check::check_and_free(self).1.into_iter().map(|(id, pages)| id..id + pages);
+        let runs =
+            check::check_and_free(self, None).1.into_iter().map(|(id, pages)| id..id + pages);
         let runs = runs.filter(|run| run.end <= self.pages_in_file()).collect();
         Unused { file: self.clone(), runs }
     }
