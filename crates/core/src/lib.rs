@@ -16,9 +16,12 @@ pub use api::replica::Replica;
 pub use api::replica::config::ReplicaConfig;
 pub use api::replica::machine::StateMachine;
 pub use api::replica::output::{Event, Output};
+pub use api::store::condition::Condition;
 pub use api::store::keys::Keys;
 pub use api::store::transaction::Transaction;
 pub use api::store::{KeyValue, Store};
+pub use api::test_cluster::TestCluster;
+pub use api::test_cluster::seeds::{ClusterFailure, cluster_test};
 pub use api::wal::{Recovered, Wal};
 #[doc(no_inline)]
 pub use bytes::Bytes;

@@ -10,7 +10,7 @@ use crate::{Disk, Unsynced};
 /// Up to this many unsynced changes, every subset is tried.
 const EXHAUSTIVE_CHANGES: usize = 5;
 
-/// The result of the work or the check of a [`crash_test`].
+/// The result of your code in a [`crash_test`] or a [`cluster_test`](crate::cluster_test).
 pub type Outcome = Result<(), Box<dyn std::error::Error>>;
 
 /// One crash of a [`crash_test`]. A failure prints it as code.
@@ -247,7 +247,8 @@ fn run(
     Err(CrashPoint { after, unsynced: Unsynced::Kept }.failure(&operation, message))
 }
 
-fn attempt(code: impl FnOnce() -> Outcome) -> Result<(), String> {
+/// Turns an error or a panic into its text.
+pub(super) fn attempt(code: impl FnOnce() -> Outcome) -> Result<(), String> {
     let outcome = catch_unwind(AssertUnwindSafe(code)).map_err(|panic| {
         let text = panic.downcast_ref::<String>().map(String::as_str);
         text.or_else(|| panic.downcast_ref().copied()).unwrap_or("panic").to_owned()

@@ -3,8 +3,7 @@
 use bolt::DbError;
 use disk::DiskError;
 
-use crate::mvcc::MvccError;
-use crate::mvcc::backend::BackendError;
+use crate::KeyValue;
 use crate::wal::WalError;
 
 /// Why a call failed.
@@ -51,13 +50,14 @@ pub enum Error {
     /// The browser has no room for a flush. The changes stay in memory, and the next flush includes them.
     #[error("the browser's storage quota is exceeded")]
     QuotaExceeded,
-    /// IndexedDB is missing, or has failed for another reason.
+    /// IndexedDB is missing, or has failed for another reason. Or a [`TestCluster`](crate::TestCluster) does not respond.
     #[error("{0}")]
     Unavailable(String),
     /// Only the leader takes requests. This is the leader, if the replica knows it.
     #[error("this replica is not the leader")]
     NotLeader(Option<u64>),
-    /// The leader has too many unfinished requests, or cannot change the members yet. Try again later.
+    /// The leader has too many unfinished requests, is transferring its leadership, or cannot change the members yet. Try
+    /// again later.
     #[error("the leader is busy: try again later")]
     Busy,
     /// A command has this many bytes, which is above the limit.
@@ -66,6 +66,14 @@ pub enum Error {
     /// These bytes are not a message for this replica. Nothing has changed.
     #[error("malformed message: {0}")]
     Malformed(String),
+    /// A condition of [`Store::write_if`](crate::Store::write_if) does not hold. Nothing has changed.
+    #[error("condition {position} does not hold")]
+    ConditionFailed {
+        /// The first such condition in the list, counted from 0.
+        position: usize,
+        /// Its key at that moment, or `None` if it did not exist.
+        found: Option<Box<KeyValue>>,
+    },
 }
 
 impl Error {
@@ -111,23 +119,6 @@ impl From<WalError> for Error {
             error.into()
         } else {
             Error::Damaged(error.to_string())
-        }
-    }
-}
-
-#[doc(hidden)]
-impl From<BackendError> for Error {
-    fn from(error: BackendError) -> Error {
-        Error::of_bolt(&error.path, error.source)
-    }
-}
-
-#[doc(hidden)]
-impl From<MvccError> for Error {
-    fn from(error: MvccError) -> Error {
-        match error {
-            MvccError::Compacted => Error::Compacted,
-            MvccError::FutureRevision => Error::FutureRevision,
         }
     }
 }

@@ -16,6 +16,7 @@ mod reserved;
 mod scan;
 mod space;
 pub(crate) mod store;
+pub(crate) mod test_cluster;
 pub(crate) mod wal;
 mod writer;
 

@@ -54,20 +54,20 @@ impl Writer {
     }
 
     /// Runs `write` if this is still the writer. A failure closes it, because only recovery can tell what the files hold.
-    pub(super) fn write(
+    pub(super) fn write<T>(
         &self,
         disk: &mut Disk,
-        write: impl FnOnce(&mut Disk) -> Result<(), Error>,
-    ) -> Result<(), Error> {
+        write: impl FnOnce(&mut Disk) -> Result<T, Error>,
+    ) -> Result<T, Error> {
         let at = disk.claims.iter().position(|claim| Arc::ptr_eq(&claim.path, &self.0));
         let claim = at.map(|at| disk.claims.swap_remove(at));
         // The hidden modules remove their temporary files without ending any claim.
         let claim = claim.filter(|claim| disk.device.resolve(&self.0) == Ok(claim.file));
         let claim = claim.ok_or_else(|| Error::Closed(self.0.to_string()))?;
-        write(disk)?;
+        let written = write(disk)?;
         // A defragmentation replaces the file.
         disk.claims.push(Claim { file: disk.device.resolve(&self.0)?, ..claim });
-        Ok(())
+        Ok(written)
     }
 }
 

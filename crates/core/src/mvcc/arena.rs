@@ -12,7 +12,7 @@ const LARGE_BYTES: usize = CHUNK_BYTES / 4;
 
 /// The unused part of the current chunk. A clone starts a separate chunk.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Arena(BytesMut);
+pub(crate) struct Arena(BytesMut);
 
 impl Arena {
     /// Allocates `len` bytes, which `write` must fill.
@@ -32,7 +32,7 @@ impl Arena {
         self.0.split().freeze()
     }
 
-    pub(super) fn copy(&mut self, bytes: &[u8]) -> Bytes {
+    pub(crate) fn copy(&mut self, bytes: &[u8]) -> Bytes {
         self.cut(bytes.len(), |arena| arena.put_slice(bytes))
     }
 }

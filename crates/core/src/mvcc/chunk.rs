@@ -21,7 +21,7 @@ const GROWTH: usize = 32;
 /// * All keys share a prefix of `shared` bytes.
 /// * `heads` holds the [head] of each key after that prefix, so it is sorted too.
 #[derive(Debug, Clone)]
-pub(super) struct Chunk<V> {
+pub(crate) struct Chunk<V> {
     rows: Vec<(Bytes, V)>,
     heads: Vec<u64>,
     shared: usize,
@@ -29,7 +29,7 @@ pub(super) struct Chunk<V> {
 
 impl<V> Chunk<V> {
     /// The keys must be in ascending order.
-    pub(super) fn new(rows: Vec<(Bytes, V)>) -> Self {
+    pub(crate) fn new(rows: Vec<(Bytes, V)>) -> Self {
         let shared = match (rows.first(), rows.last()) {
             (Some((first, _)), Some((last, _))) => shared_bytes(first, last),
             _ => 0,
@@ -38,20 +38,20 @@ impl<V> Chunk<V> {
         Self { rows, heads, shared }
     }
 
-    pub(super) fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.rows.len()
     }
 
-    pub(super) fn rows(&self) -> &[(Bytes, V)] {
+    pub(crate) fn rows(&self) -> &[(Bytes, V)] {
         &self.rows
     }
 
-    pub(super) fn value_mut(&mut self, place: usize) -> &mut V {
+    pub(crate) fn value_mut(&mut self, place: usize) -> &mut V {
         &mut self.rows[place].1
     }
 
     /// Returns the key's position, or its insertion position as the error.
-    pub(super) fn find(&self, key: &[u8]) -> Result<usize, usize> {
+    pub(crate) fn find(&self, key: &[u8]) -> Result<usize, usize> {
         let Some((first, _)) = self.rows.first() else { return Err(0) };
         let rest = key.get(self.shared..).unwrap_or_default();
         let head = head(rest);
@@ -74,7 +74,7 @@ impl<V> Chunk<V> {
     }
 
     /// Inserts a key at the position that [`Self::find`] returned.
-    pub(super) fn insert(&mut self, place: usize, key: Bytes, value: V) {
+    pub(crate) fn insert(&mut self, place: usize, key: Bytes, value: V) {
         let first = self.rows.first();
         let rest = first.and_then(|(first, _)| key.strip_prefix(&first[..self.shared]));
         let head = rest.map(head);
@@ -100,7 +100,7 @@ impl<V> Chunk<V> {
         self.renew();
     }
 
-    pub(super) fn remove(&mut self, place: usize) {
+    pub(crate) fn remove(&mut self, place: usize) {
         self.rows.remove(place);
         self.heads.remove(place);
     }
@@ -118,7 +118,7 @@ impl<V> Default for Chunk<V> {
 }
 
 /// The length of the common prefix.
-pub(super) fn shared_bytes(one: &[u8], other: &[u8]) -> usize {
+fn shared_bytes(one: &[u8], other: &[u8]) -> usize {
     one.iter().zip(other).take_while(|(one, other)| one == other).count()
 }
 

@@ -17,6 +17,7 @@ use std::sync::Arc;
 
 use smallvec::SmallVec;
 
+use super::revision::StoredRevision;
 use super::{Revision, Rules};
 
 /// A key's revisions from one creation to the next deletion.
@@ -153,6 +154,37 @@ impl KeyIndex {
         let mut all = Vec::new();
         self.each_revision(|revision| all.push(revision));
         all
+    }
+
+    /// Like [`KeyIndex::revisions`], and tells which of them are tombstones.
+    pub(crate) fn changes(&self) -> Vec<StoredRevision> {
+        let generations = self.generations();
+        let mut changes = Vec::new();
+        for (number, Generation { revisions, .. }) in generations.iter().enumerate() {
+            let has_ended = number + 1 < generations.len();
+            changes.extend(revisions.iter().map(|revision| StoredRevision {
+                revision: *revision,
+                tombstone: has_ended && revisions.last() == Some(revision),
+            }));
+        }
+        changes
+    }
+
+    /// No compaction below this revision removes anything. `None` if the key has only one put.
+    pub(crate) fn compactable_from(&self) -> Option<i64> {
+        let KeyHistory::Many(lives) = &self.lives else { return None };
+        let revisions = &lives[0].revisions;
+        revisions.get(1).or(revisions.first()).map(|revision| revision.main)
+    }
+
+    /// The changes that a compaction at `at` removes.
+    pub(crate) fn removed_by(&self, at: i64, rules: Rules) -> Vec<StoredRevision> {
+        let generations = self.generations();
+        let (first, position) = cut_of(&generations, at, rules);
+        let dropped: usize = generations[..first].iter().map(|it| it.revisions.len()).sum();
+        let mut changes = self.changes();
+        changes.truncate(dropped + position.unwrap_or(0));
+        changes
     }
 
     /// The last change of any kind.

@@ -23,9 +23,9 @@
 //!
 //! Source: etcd release-3.4, `mvcc/`.
 
-mod arena;
+pub(crate) mod arena;
 pub mod backend;
-mod chunk;
+pub(crate) mod chunk;
 pub mod compaction;
 mod hash;
 pub mod index;
@@ -33,8 +33,9 @@ mod index_builder;
 pub mod key_index;
 mod key_values;
 mod range;
-mod restore;
+pub(crate) mod restore;
 pub mod revision;
+pub(crate) mod revision_list;
 mod row;
 mod status;
 pub mod store;

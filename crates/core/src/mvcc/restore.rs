@@ -63,7 +63,7 @@ impl<B: Backend> Store<B> {
         rules: Rules,
         is_selected: &dyn Fn(&[u8]) -> bool,
     ) -> Result<Self, RestoreError> {
-        let numbers = MetaValues::read(&backend)?;
+        let numbers = MetaValues::read(&|name| backend.get(Bucket::Meta, name))?;
         let Rebuilt { index, newest, attached } = rebuild(&backend, rules, is_selected)?;
         let mut store = Self::from_parts(backend, index, rules);
         let compact = numbers.finished.unwrap_or(-1);
@@ -81,33 +81,36 @@ impl<B: Backend> Store<B> {
     }
 }
 
+/// Returns a value of the `meta` bucket.
+type GetMeta<'a> = dyn Fn(&[u8]) -> Option<Bytes> + 'a;
+
 /// The values in the `meta` bucket.
-pub(super) struct MetaValues {
-    pub(super) consistent_index: u64,
+pub(crate) struct MetaValues {
+    pub(crate) consistent_index: u64,
     /// The revision of the last completed compaction.
-    pub(super) finished: Option<i64>,
+    pub(crate) finished: Option<i64>,
     /// The revision of the last scheduled compaction.
-    pub(super) scheduled: Option<i64>,
+    pub(crate) scheduled: Option<i64>,
 }
 
 impl MetaValues {
-    pub(super) fn read<B: Backend>(backend: &B) -> Result<Self, RestoreError> {
+    pub(crate) fn read(get: &GetMeta<'_>) -> Result<Self, RestoreError> {
         Ok(Self {
-            consistent_index: number(backend, CONSISTENT_INDEX)?.unwrap_or(0),
-            finished: revision_in_meta(backend, FINISHED_COMPACT_REVISION)?,
-            scheduled: revision_in_meta(backend, SCHEDULED_COMPACT_REVISION)?,
+            consistent_index: number(get, CONSISTENT_INDEX)?.unwrap_or(0),
+            finished: revision_in_meta(get, FINISHED_COMPACT_REVISION)?,
+            scheduled: revision_in_meta(get, SCHEDULED_COMPACT_REVISION)?,
         })
     }
 
     /// The current revision, if `newest` is the last one that is stored.
-    pub(super) fn revision(&self, newest: i64, rules: Rules) -> i64 {
+    pub(crate) fn revision(&self, newest: i64, rules: Rules) -> i64 {
         let revision = newest.max(self.finished.unwrap_or(-1));
         let floor = if rules.scheduled_revision_is_floor { self.scheduled } else { None };
         revision.max(floor.unwrap_or(0))
     }
 
     /// The compact revision of a store at `revision`, counting a scheduled compaction that will be resumed.
-    pub(super) fn compact_revision(&self, revision: i64) -> i64 {
+    pub(crate) fn compact_revision(&self, revision: i64) -> i64 {
         let scheduled = self.scheduled.filter(|&scheduled| scheduled <= revision);
         scheduled.max(self.finished).unwrap_or(-1)
     }
@@ -150,37 +153,63 @@ pub(super) fn each_row<B: Backend>(
     backend: &B,
     take: &mut dyn FnMut(StoredRevision, Row<'_>),
 ) -> Result<(), RestoreError> {
-    let (mut last, mut last_key) = (Revision::default(), Vec::new());
-    let mut check = |at: StoredRevision, row: Row<'_>| {
-        let is_repeated = at.revision == last && row.key == last_key;
-        if at.revision < last || is_repeated {
-            return Err(RestoreError::OutOfOrder { revision: at.revision });
-        }
-        last = at.revision;
-        last_key.clear();
-        last_key.extend_from_slice(row.key);
-        take(at, row);
-        Ok(())
-    };
+    let mut reader = RowReader::default();
     let mut read = Ok(());
-    backend.scan(Bucket::Key, &[], None, &mut |key, value| {
-        read = read_row(key, value, &mut check);
+    backend.scan(Bucket::Key, &[], None, &mut |name, value| {
+        read = reader.read(name, value, take);
         if read.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
     });
     read
 }
 
-fn read_row(
-    key: &[u8],
-    value: &[u8],
-    take: &mut dyn FnMut(StoredRevision, Row<'_>) -> Result<(), RestoreError>,
-) -> Result<(), RestoreError> {
-    let at = Revision::from_bytes(key)
-        .ok_or_else(|| RestoreError::NotARevision { key: Bytes::copy_from_slice(key) })?;
-    match Row::read(value) {
-        Some(row) => take(at, row),
-        None => take(at, Row::of(&decode(at.revision, value)?)),
+/// Decodes the pairs of the `key` bucket, and checks that the revisions of each key ascend.
+#[derive(Default)]
+pub(crate) struct RowReader {
+    last: Revision,
+    last_key: Vec<u8>,
+}
+
+impl RowReader {
+    /// The revision of the last row, or 0.
+    pub(crate) fn newest(&self) -> i64 {
+        self.last.main
     }
+
+    pub(crate) fn read(
+        &mut self,
+        name: &[u8],
+        value: &[u8],
+        take: &mut dyn FnMut(StoredRevision, Row<'_>),
+    ) -> Result<(), RestoreError> {
+        match Row::read(value) {
+            Some(row) => self.accept(name, row, take),
+            None => self.accept(name, Row::of(&decode(revision_of(name)?.revision, value)?), take),
+        }
+    }
+
+    /// Like [`RowReader::read`], for a decoded row.
+    pub(crate) fn accept(
+        &mut self,
+        name: &[u8],
+        row: Row<'_>,
+        take: &mut dyn FnMut(StoredRevision, Row<'_>),
+    ) -> Result<(), RestoreError> {
+        let at = revision_of(name)?;
+        let is_repeated = at.revision == self.last && row.key == self.last_key;
+        if at.revision < self.last || is_repeated {
+            return Err(RestoreError::OutOfOrder { revision: at.revision });
+        }
+        self.last = at.revision;
+        self.last_key.clear();
+        self.last_key.extend_from_slice(row.key);
+        take(at, row);
+        Ok(())
+    }
+}
+
+fn revision_of(name: &[u8]) -> Result<StoredRevision, RestoreError> {
+    Revision::from_bytes(name)
+        .ok_or_else(|| RestoreError::NotARevision { key: Bytes::copy_from_slice(name) })
 }
 
 fn note_lease(attached: &mut SharedMap<Bytes, i64>, at: StoredRevision, row: &Row<'_>) {
@@ -196,14 +225,14 @@ fn decode(revision: Revision, value: &[u8]) -> Result<KeyValue, RestoreError> {
         .map_err(|error| RestoreError::NotAKeyValue { revision, detail: error.to_string() })
 }
 
-fn number<B: Backend>(backend: &B, name: &[u8]) -> Result<Option<u64>, RestoreError> {
-    let Some(value) = backend.get(Bucket::Meta, name) else { return Ok(None) };
+fn number(get: &GetMeta<'_>, name: &[u8]) -> Result<Option<u64>, RestoreError> {
+    let Some(value) = get(name) else { return Ok(None) };
     let bytes = value[..].try_into().map_err(|_| bad_meta(name, &value))?;
     Ok(Some(u64::from_be_bytes(bytes)))
 }
 
-fn revision_in_meta<B: Backend>(backend: &B, name: &[u8]) -> Result<Option<i64>, RestoreError> {
-    let Some(value) = backend.get(Bucket::Meta, name) else { return Ok(None) };
+fn revision_in_meta(get: &GetMeta<'_>, name: &[u8]) -> Result<Option<i64>, RestoreError> {
+    let Some(value) = get(name) else { return Ok(None) };
     let stored = Revision::from_bytes(&value).ok_or_else(|| bad_meta(name, &value))?;
     Ok(Some(stored.revision.main))
 }

@@ -1,9 +1,10 @@
-//! Decodes a stored `mvccpb.KeyValue` without copying it.
+//! Encodes a `mvccpb.KeyValue` from borrowed bytes, and decodes one without copying it.
 //!
 //! Servers write the fields in field number order, each at most once. This module reads that canonical form without
 //! allocating. Callers fall back to the general protobuf decoder for any other encoding.
 
 use prost::Message as _;
+use prost::encoding::{encode_varint, encoded_len_varint};
 
 use crate::proto::mvccpb::KeyValue;
 use crate::proto::usual::{lent, number};
@@ -28,14 +29,50 @@ pub struct Row<'a> {
 impl<'a> Row<'a> {
     /// Decodes the canonical form. Returns `None` for any other bytes.
     pub fn read(bytes: &'a [u8]) -> Option<Self> {
+        let (row, rest) = Self::read_before_value(bytes)?;
+        let (value, rest) = lent(rest, 0x2a)?;
+        let (lease, rest) = number(rest, 0x30)?;
+        rest.is_empty().then_some(Self { value, lease, ..row })
+    }
+
+    /// Decodes the start of a row of `len` bytes that ends with its value. The result has an empty value.
+    pub(crate) fn read_start(start: &'a [u8], len: usize) -> Option<Self> {
+        let (row, rest) = Self::read_before_value(start)?;
+        let (value_bytes, rest) = number(rest, 0x2a)?;
+        let left = len - (start.len() - rest.len());
+        (usize::try_from(value_bytes) == Ok(left)).then_some(row)
+    }
+
+    #[inline]
+    fn read_before_value(bytes: &'a [u8]) -> Option<(Self, &'a [u8])> {
         let (key, rest) = lent(bytes, 0x0a)?;
         let (create_revision, rest) = number(rest, 0x10)?;
         let (mod_revision, rest) = number(rest, 0x18)?;
         let (version, rest) = number(rest, 0x20)?;
-        let (value, rest) = lent(rest, 0x2a)?;
-        let (lease, rest) = number(rest, 0x30)?;
-        let row = Self { key, create_revision, mod_revision, version, value, lease };
-        rest.is_empty().then_some(row)
+        Some((Self { key, create_revision, mod_revision, version, ..Self::default() }, rest))
+    }
+
+    /// Returns `prefix`, followed by the canonical form.
+    pub(crate) fn encode_after(&self, prefix: &[u8]) -> Vec<u8> {
+        let fields: [(u8, u64, &[u8]); 6] = [
+            (0x0a, self.key.len() as u64, self.key),
+            (0x10, self.create_revision.cast_unsigned(), &[]),
+            (0x18, self.mod_revision.cast_unsigned(), &[]),
+            (0x20, self.version.cast_unsigned(), &[]),
+            (0x2a, self.value.len() as u64, self.value),
+            (0x30, self.lease.cast_unsigned(), &[]),
+        ];
+        let fields = fields.iter().filter(|(_, number, _)| *number != 0);
+        let lengths =
+            fields.clone().map(|(_, it, bytes)| 1 + encoded_len_varint(*it) + bytes.len());
+        let mut encoded = Vec::with_capacity(prefix.len() + lengths.sum::<usize>());
+        encoded.extend_from_slice(prefix);
+        for (tag, number, bytes) in fields {
+            encoded.push(*tag);
+            encode_varint(*number, &mut encoded);
+            encoded.extend_from_slice(bytes);
+        }
+        encoded
     }
 
     /// Borrows the fields of a decoded `KeyValue`.
@@ -91,6 +128,30 @@ mod tests {
                 assert_eq!(row, Row::of(&general), "{len}");
             }
         }
+    }
+
+    #[test]
+    fn a_row_is_encoded_as_the_general_encoder_does() {
+        let tombstone = KeyValue { key: "key".into(), ..KeyValue::default() };
+        for kv in [sample(), KeyValue { lease: -1, value: Bytes::new(), ..sample() }, tombstone] {
+            assert_eq!(
+                Row::of(&kv).encode_after(b"name"),
+                [b"name", &kv.encode_to_vec()[..]].concat()
+            );
+        }
+    }
+
+    #[test]
+    fn the_start_of_a_row_gives_its_fields_or_nothing() {
+        let kv = KeyValue { lease: 0, ..sample() };
+        let bytes = kv.encode_to_vec();
+        let value_start = bytes.len() - kv.value.len();
+        for len in 0..=bytes.len() {
+            let expected = (len >= value_start).then_some(Row { value: &[], ..Row::of(&kv) });
+            assert_eq!(Row::read_start(&bytes[..len], bytes.len()), expected, "{len} bytes");
+        }
+        let leased = sample().encode_to_vec();
+        assert_eq!(Row::read_start(&leased[..50], leased.len()), None, "the rest is unchecked");
     }
 
     #[test]

@@ -10,7 +10,7 @@ use super::hash::{self, HashKv, KeptRevisions};
 use super::restore::{MetaValues, RestoreError, each_row};
 use super::revision::StoredRevision;
 use super::row::Row;
-use super::{Backend, Revision, Rules};
+use super::{Backend, Bucket, Revision, Rules};
 
 /// A store's consistent index, revisions and hash.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -24,7 +24,7 @@ pub struct Survey {
 impl Survey {
     /// Surveys a backend.
     pub fn of<B: Backend>(backend: &B, rules: Rules) -> Result<Self, RestoreError> {
-        let numbers = MetaValues::read(backend)?;
+        let numbers = MetaValues::read(&|name| backend.get(Bucket::Meta, name))?;
         let is_compacted = numbers.scheduled.is_some() || numbers.finished.is_some();
         let (newest, keys) = walk(backend, is_compacted)?;
         let revision = numbers.revision(newest, rules);

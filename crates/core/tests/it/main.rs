@@ -5,7 +5,10 @@
     reason = "the comparison is the claim"
 )]
 
+mod batches;
+mod cluster_test;
 mod clusters;
+mod conditions;
 mod crash_test;
 mod full_disk;
 mod handles;
@@ -17,6 +20,7 @@ mod released;
 mod replica;
 mod snapshot;
 mod store;
+mod transfer;
 mod wal;
 mod wal_damage;
 

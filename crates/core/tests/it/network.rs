@@ -134,6 +134,10 @@ impl Network {
         self.events.iter().any(|(id, event)| *id == leader && is_applied(event))
     }
 
+    pub(crate) fn events_of(&self, id: u64) -> Vec<Event<Result<i64, Error>>> {
+        self.events.iter().filter(|(at, _)| *at == id).map(|(_, event)| event.clone()).collect()
+    }
+
     pub(crate) fn is_readable(&self, leader: u64, request: u64) -> bool {
         self.events.contains(&(leader, Event::Readable(request)))
     }

@@ -69,6 +69,69 @@ fn store_shrinks_by_compaction_and_defragmentation() -> Result<(), Error> {
     Ok(())
 }
 
+/// A compaction at revision 5 takes three commits. The second needs more pages than the first frees.
+fn with_long_history() -> Result<(Disk, Store), Error> {
+    let mut disk = Disk::new();
+    let mut store = Store::open(&mut disk, PATH)?;
+    let put = |key: u32| Change::put(key.to_be_bytes(), vec![7; if key < 1000 { 1 } else { 200 }]);
+    let delete = |key: u32| Change::delete(key.to_be_bytes());
+    store.write(&mut disk, &(0..3000).map(put).collect::<Vec<_>>())?;
+    store.write(&mut disk, &(0..1000).map(delete).collect::<Vec<_>>())?;
+    store.write(&mut disk, &(1000..3000).step_by(3).map(put).collect::<Vec<_>>())?;
+    store.write(&mut disk, &[put(0)])?;
+    Ok((disk, store))
+}
+
+#[test]
+fn interrupted_compaction_keeps_reads_and_is_finished_by_the_opening_or_the_next_write()
+-> Result<(), Error> {
+    let (mut disk, mut store) = with_long_history()?;
+    let original = disk.clone();
+    let whole = store.snapshot();
+    store.compact(&mut disk, 5)?;
+    let compacted = store.snapshot();
+    let mut finished_by_writes = 0;
+    for operations in (0..).step_by(5) {
+        let mut disk = original.clone();
+        let mut store = Store::open(&mut disk, PATH)?;
+        disk.lose_power_after(operations);
+        if store.compact(&mut disk, 5).is_ok() {
+            break;
+        }
+        assert!(store.snapshot() == whole && store.get_at([0; 4], 2)?.is_some());
+        disk.crash(Unsynced::Lost);
+        let reopened = Store::open(&mut disk.clone(), PATH)?;
+        assert!(
+            reopened.snapshot()
+                == if reopened.oldest_revision() == 5 { &compacted } else { &whole }[..]
+        );
+
+        // Only the pages that the file already has can be written.
+        disk.set_capacity(0);
+        let mut store = Store::open(&mut disk, PATH)?;
+        assert_eq!(store.list(""), reopened.list(""));
+        finished_by_writes += usize::from(store.snapshot() != reopened.snapshot());
+        disk.set_capacity(u64::MAX);
+        store.write(&mut disk, &[])?;
+        assert!(store.snapshot() == reopened.snapshot());
+    }
+    assert!(finished_by_writes > 0);
+    Ok(())
+}
+
+#[test]
+fn reads_of_the_present_share_their_bytes() -> Result<(), Error> {
+    let mut disk = Disk::new();
+    let mut store = Store::open(&mut disk, PATH)?;
+    store.put(&mut disk, "large", vec![7; 100_000])?;
+    for store in [store, Store::open(&mut disk, PATH)?] {
+        let reads = [store.get("large"), store.get_at("large", 2)?, store.range(..).next()];
+        let addresses = reads.each_ref().map(|it| it.as_ref().unwrap().value.as_ptr());
+        assert_eq!(addresses, [addresses[0]; 3]);
+    }
+    Ok(())
+}
+
 #[test]
 fn store_refuses_a_stale_handle() -> Result<(), Error> {
     let causes: [fn(&mut Disk); 7] = [

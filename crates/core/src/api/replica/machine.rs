@@ -1,5 +1,7 @@
 //! The contract between a replica and the user's state.
 
+use bytes::Bytes;
+
 use crate::{Disk, Error};
 
 /// The state that a [`Replica`](crate::Replica) replicates. Equal commands must give equal states on all replicas.
@@ -42,6 +44,29 @@ pub trait StateMachine {
         index: u64,
         command: &[u8],
     ) -> Result<Self::Response, Error>;
+
+    /// Applies consecutive commands, each with its index, and returns a response for each. The replica calls this with
+    /// what one [`work`](crate::Replica::work) has committed, up to about 1 MiB at a time.
+    ///
+    /// The default calls [`apply`](StateMachine::apply) for each command. A state on the disk can save them all at once
+    /// instead, as [`Store`](crate::Store) does. If your state wraps a `Store`, pass this call on to it.
+    ///
+    /// ```
+    /// use quorarium_core::{Change, Disk, StateMachine, Store};
+    ///
+    /// let disk = &mut Disk::new();
+    /// let mut store = Store::open(disk, "/db")?;
+    /// let put = |key| Store::write_command(&[Change::put(key, "")]).into();
+    /// assert_eq!(store.apply_batch(disk, &[(7, put("a")), (8, put("b"))])?, [Ok(2), Ok(3)]);
+    /// # Ok::<(), quorarium_core::Error>(())
+    /// ```
+    fn apply_batch(
+        &mut self,
+        disk: &mut Disk,
+        commands: &[(u64, Bytes)],
+    ) -> Result<Vec<Self::Response>, Error> {
+        commands.iter().map(|(index, command)| self.apply(disk, *index, command)).collect()
+    }
 
     /// Returns the whole state. The initial members compare their first snapshots, so those must have equal bytes.
     fn snapshot(&self) -> Vec<u8>;

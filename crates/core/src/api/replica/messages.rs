@@ -58,6 +58,10 @@ impl<M: StateMachine> Replica<M> {
             }
             return Ok(());
         }
+        // The target of a transfer may have lost its log since the leader chose it.
+        if self.state.standing != Standing::Current && message.msg_type == MessageType::TimeoutNow {
+            return Ok(());
+        }
         // Raft rejects a lower term, which deposes that leader.
         let is_current_leader = is_from_leader(&message) && message.term >= self.term();
         if self.state.standing == Standing::Lost && is_current_leader {

@@ -18,6 +18,7 @@ mod start;
 mod state;
 #[cfg(test)]
 mod tests;
+mod transfer;
 mod wire;
 
 use raft::{
@@ -29,6 +30,7 @@ use self::founding::Founding;
 use self::peers::Peers;
 use self::requests::Requests;
 use self::state::{Standing, State, StateFile};
+use self::transfer::Transfer;
 use super::VALUE_BYTES_MAX;
 use super::change::copy;
 use super::error::require;
@@ -78,6 +80,7 @@ pub struct Replica<M: StateMachine> {
     unsaved_snapshot: Option<Snapshot>,
     peers: Peers,
     requests: Requests,
+    transfer: Option<Transfer>,
     /// What the next successful `work` returns.
     output: Output<M::Response>,
     applied: u64,
@@ -103,6 +106,7 @@ impl<M: StateMachine> Replica<M> {
             return Ok(());
         }
         self.input(RawNode::tick)?;
+        self.tick_transfer();
         self.tick_snapshots()
     }
 
@@ -174,7 +178,7 @@ impl<M: StateMachine> Replica<M> {
     }
 
     /// Like [`Replica::add_voter`], but removes a member. A leader that removes itself steps down. Keep it running until
-    /// there is a new leader, because the others may still need its vote.
+    /// there is a new leader, because the others may still need its vote. [`Replica::transfer_leadership`] avoids that wait.
     pub fn remove_member(&mut self, id: NodeId) -> Result<u64, Error> {
         self.change_members(ConfChangeType::RemoveNode, id)
     }

@@ -50,8 +50,10 @@ pub enum Event<Response> {
     /// The state machine has every command that was applied anywhere before the read. Read it now.
     Readable(u64),
     /// The replica is no longer the leader. The next leader may still commit the request, so a retry can apply a command
-    /// twice.
+    /// twice. For a transfer of leadership, the target has not become the leader in time.
     Interrupted(u64),
+    /// The target of [`Replica::transfer_leadership`](crate::Replica::transfer_leadership) is the leader.
+    LeadershipTransferred(u64),
 }
 
 impl<Response> Default for Output<Response> {

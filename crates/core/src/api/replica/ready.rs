@@ -117,6 +117,7 @@ impl<M: StateMachine> Replica<M> {
             self.output.events.push(Event::Readable(request));
         }
         self.interrupt_requests();
+        self.end_transfer();
         self.has_failed = false;
         Ok(())
     }
@@ -144,22 +145,37 @@ impl<M: StateMachine> Replica<M> {
             self.snapshots.note(snapshot);
             self.applied = snapshot.metadata.index;
         }
-        ready.committed_entries.iter().try_for_each(|entry| self.apply(disk, entry))?;
+        self.apply(disk, &ready.committed_entries)?;
         ready.read_states.iter().for_each(|read| self.requests.confirm_read(read));
         Ok(())
     }
 
-    pub(super) fn apply(&mut self, disk: &mut Disk, entry: &Entry) -> Result<(), Error> {
-        let request = self.requests.take_proposal(entry);
-        if entry.entry_type != EntryType::Normal {
-            self.apply_change(entry)?;
-            self.output.events.extend(request.map(Event::MembersChanged));
-        } else if !entry.data.is_empty() && entry.index > self.machine.applied_index() {
-            let response = self.machine.apply(disk, entry.index, &entry.data)?;
-            self.output.events.extend(request.map(|request| Event::Applied(request, response)));
+    pub(super) fn apply(&mut self, disk: &mut Disk, entries: &[Entry]) -> Result<(), Error> {
+        let stored = self.machine.applied_index();
+        let is_command = |entry: &Entry| {
+            entry.entry_type == EntryType::Normal && !entry.data.is_empty() && entry.index > stored
+        };
+        // The state machine does not depend on the members, so its commands need not wait for their changes.
+        let commands = entries.iter().filter(|entry| is_command(entry));
+        let commands: Vec<_> = commands.map(|entry| (entry.index, entry.data.clone())).collect();
+        let mut responses = Vec::new();
+        if !commands.is_empty() {
+            responses = self.machine.apply_batch(disk, &commands)?;
+            assert_eq!(responses.len(), commands.len(), "apply_batch responds to each command");
         }
-        self.snapshots.log_bytes += entry.data.len() as u64 + ENTRY_OVERHEAD_BYTES;
-        self.applied = entry.index;
+        let mut responses = responses.into_iter();
+        for entry in entries {
+            let request = self.requests.take_proposal(entry);
+            if entry.entry_type != EntryType::Normal {
+                self.apply_change(entry)?;
+                self.output.events.extend(request.map(Event::MembersChanged));
+            } else if is_command(entry) {
+                let applied = request.zip(responses.next());
+                self.output.events.extend(applied.map(|(request, it)| Event::Applied(request, it)));
+            }
+            self.snapshots.log_bytes += entry.data.len() as u64 + ENTRY_OVERHEAD_BYTES;
+            self.applied = entry.index;
+        }
         Ok(())
     }
 

@@ -46,6 +46,7 @@ impl<M: StateMachine> Replica<M> {
         match self.peers.get_mut(from).barrier.filter(|it| it.nonce == nonce && it.term == term) {
             Some(barrier) if barrier.is_passed => self.send_admit(from, barrier),
             Some(_) => {}
+            None if self.is_transferring() => {}
             None => {
                 self.input(|node| node.propose(bytes::Bytes::new()))?;
                 let index = self.node.log().last_index();

@@ -70,6 +70,7 @@ impl<M: StateMachine> Replica<M> {
             unsaved_snapshot: None,
             peers: Peers::default(),
             requests: Requests::default(),
+            transfer: None,
             output: Output::default(),
             applied: snapshots.index,
             last_index_at_change: 0,

@@ -18,7 +18,7 @@ use crate::proto::raftpb;
 const VERSION: u8 = 2;
 
 /// The types that replicas exchange. Requests are never forwarded.
-const TYPES: [MessageType; 9] = [
+const TYPES: [MessageType; 10] = [
     MessageType::App,
     MessageType::AppResp,
     MessageType::Vote,
@@ -28,6 +28,7 @@ const TYPES: [MessageType; 9] = [
     MessageType::HeartbeatResp,
     MessageType::PreVote,
     MessageType::PreVoteResp,
+    MessageType::TimeoutNow,
 ];
 
 /// The types of the messages that Raft does not have.

@@ -5,7 +5,7 @@ use std::ops::{Bound, Range, RangeFrom, RangeFull, RangeInclusive, RangeTo, Rang
 use bytes::Bytes;
 
 use crate::api::change::copy;
-use crate::mvcc::{KeyRange, prefix_end};
+use crate::mvcc::prefix_end;
 
 /// A range of keys: a prefix, any Rust range of strings or bytes, or a pair of [`Bound`]s. A range that ends before its
 /// start is empty.
@@ -26,9 +26,9 @@ use crate::mvcc::{KeyRange, prefix_end};
 /// ```
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Keys {
-    from: Bytes,
+    pub(super) from: Bytes,
     /// Exclusive.
-    until: Option<Bytes>,
+    pub(super) until: Option<Bytes>,
 }
 
 impl Keys {
@@ -48,14 +48,6 @@ impl Keys {
     #[must_use]
     pub fn before(self, key: impl AsRef<[u8]>) -> Keys {
         Keys { until: self.until.into_iter().chain([copy(key)]).min(), ..self }
-    }
-
-    pub(super) fn range(&self) -> KeyRange {
-        let from = self.from.clone();
-        match &self.until {
-            Some(until) => KeyRange::Until(from, until.clone()),
-            None => KeyRange::From(from),
-        }
     }
 
     pub(super) fn bounds(&self) -> (Bound<Bytes>, Bound<Bytes>) {

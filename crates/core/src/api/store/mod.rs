@@ -1,29 +1,30 @@
-//! The MVCC store on a bbolt file, with one commit for each write.
-//!
-//! A write changes the index and the backend in place. If its commit fails, the handle closes, and reads stay at the
-//! revision before it. They therefore use [`Store::revision`], and never the revision of the hidden store.
+//! The MVCC store on a bbolt file. This file checks the arguments of writes, and runs them under the [`Writer`].
 
+mod batch;
+mod compaction;
+pub(crate) mod condition;
+mod database;
+mod key_map;
 pub(crate) mod keys;
 mod machine;
 mod reading;
 mod snapshot;
+#[cfg(test)]
+mod tests;
 pub(crate) mod transaction;
 
+use bolt::DbError;
+
+use self::batch::Batch;
+use self::database::{Database, meta_value};
 use super::error::require;
 use super::writer::Writer;
-use crate::mvcc::backend::{BackendOptions, Opening};
-use crate::mvcc::{self, Backend as _, Bucket, DiskBackend, KeyRange, Rules};
-use crate::{Change, Disk, Error, Keys};
+use crate::{Change, Condition, Disk, Error, Keys};
 
 pub use reading::KeyValue;
 
-/// The revisions that a compaction visits for one commit, as in etcd.
-const COMPACTION_BATCH: usize = 1000;
-
 /// The key in the bucket `meta` for the applied index of the backup that the store was restored from.
 const RESTORED_INDEX: &[u8] = b"restored_index";
-
-type Mvcc = mvcc::Store<DiskBackend>;
 
 /// A key-value store with its history, in the format of etcd's `db` file.
 ///
@@ -45,10 +46,8 @@ type Mvcc = mvcc::Store<DiskBackend>;
 /// ```
 #[derive(Debug)]
 pub struct Store {
-    mvcc: Mvcc,
+    database: Database,
     writer: Writer,
-    revision: i64,
-    applied_index: u64,
     /// From a restore until the first new entry, the revision up to which skipped entries have matched the history.
     replayed_revision: Option<i64>,
 }
@@ -60,27 +59,26 @@ impl Store {
         Writer::open(disk, path, |disk| recover(disk, path)).map(Store::of)
     }
 
-    fn of((writer, mvcc): (Writer, Mvcc)) -> Store {
-        let applied_index = mvcc.consistent_index();
-        let restored_index = mvcc.backend().get(Bucket::Meta, RESTORED_INDEX);
-        let is_restored = restored_index.is_some_and(|it| *it == applied_index.to_be_bytes());
-        let replayed_revision = is_restored.then_some(0);
-        Store { revision: mvcc.revision(), applied_index, replayed_revision, mvcc, writer }
+    fn of((writer, database): (Writer, Database)) -> Store {
+        let restored_index = meta_value(database.db(), RESTORED_INDEX);
+        let is_restored =
+            restored_index.is_some_and(|it| *it == database.applied_index.to_be_bytes());
+        Store { replayed_revision: is_restored.then_some(0), database, writer }
     }
 
     /// The revision of the last write.
     pub fn revision(&self) -> i64 {
-        self.revision
+        self.database.revision
     }
 
     /// The oldest revision that can be read.
     pub fn oldest_revision(&self) -> i64 {
-        self.mvcc.compact_revision().max(1)
+        self.database.compact_revision.max(1)
     }
 
     /// The index of the last [`Store::apply`], or 0. etcd calls it the consistent index.
     pub fn applied_index(&self) -> u64 {
-        self.applied_index
+        self.database.applied_index
     }
 
     /// Sets a key, and returns the store's revision.
@@ -111,13 +109,39 @@ impl Store {
     /// # Ok::<(), quorarium_core::Error>(())
     /// ```
     pub fn delete_range(&mut self, disk: &mut Disk, keys: impl Into<Keys>) -> Result<i64, Error> {
-        let keys = keys.into().range();
-        self.commit(disk, self.applied_index, |txn| _ = txn.delete_range(&keys))
+        let changes: Vec<Change> = self.keys(keys).map(Change::delete).collect();
+        self.commit(disk, |batch| batch.write(&[], &changes))?
     }
 
     /// Commits changes as one revision, and returns the store's revision.
     pub fn write(&mut self, disk: &mut Disk, changes: &[Change]) -> Result<i64, Error> {
-        self.commit_changes(disk, self.applied_index, changes)
+        self.write_if(disk, &[], changes)
+    }
+
+    /// Like [`Store::write`], if all conditions hold. Otherwise it changes nothing, and returns [`Error::ConditionFailed`]
+    /// with the key as it is. This is etcd's `Txn` with a read in its `else` branch.
+    ///
+    /// ```
+    /// use quorarium_core::{Change, Condition, Disk, Error, Store};
+    ///
+    /// let disk = &mut Disk::new();
+    /// let mut store = Store::open(disk, "/db")?;
+    /// let is_free = [Condition::absent("lock")];
+    /// store.write_if(disk, &is_free, &[Change::put("lock", "ada")])?;
+    ///
+    /// let second = store.write_if(disk, &is_free, &[Change::put("lock", "bob")]);
+    /// let Err(Error::ConditionFailed { found: Some(lock), .. }) = second else { panic!() };
+    /// assert_eq!(lock.value, "ada");
+    /// # Ok::<(), Error>(())
+    /// ```
+    pub fn write_if(
+        &mut self,
+        disk: &mut Disk,
+        conditions: &[Condition],
+        changes: &[Change],
+    ) -> Result<i64, Error> {
+        changes.iter().try_for_each(Change::check)?;
+        self.commit(disk, |batch| batch.write(conditions, changes))?
     }
 
     /// Like [`Store::write`], for the log entry at `index`. It skips an entry up to [`Store::applied_index`], so a replay of
@@ -128,31 +152,27 @@ impl Store {
             self.check_replay(index, changes)?;
             return Ok(self.revision());
         }
-        let revision = self.commit_changes(disk, index, changes)?;
-        self.replayed_revision = None;
-        Ok(revision)
+        changes.iter().try_for_each(Change::check)?;
+        self.commit(disk, |batch| {
+            batch.applied_index = index;
+            batch.write(&[], changes)
+        })?
     }
 
-    /// Removes the history before `revision`. Later writes reuse its pages. Compacting a revision again is
-    /// [`Error::Compacted`].
+    /// Removes the history before `revision`, in a time that depends on how much that is. Later writes reuse its pages.
+    /// Compacting a revision again is [`Error::Compacted`].
     pub fn compact(&mut self, disk: &mut Disk, revision: i64) -> Result<(), Error> {
         self.check_readable(revision)?;
-        if revision == self.mvcc.compact_revision() {
+        if revision == self.database.compact_revision {
             return Err(Error::Compacted);
         }
-        self.replace(disk, |next, disk| {
-            next.compact(revision)?;
-            settle(next, disk)
-        })
+        self.change(disk, |database, disk| database.compact(disk, revision))
     }
 
     /// Rewrites the file without its free pages.
     pub fn defragment(&mut self, disk: &mut Disk) -> Result<(), Error> {
-        self.replace(disk, |next, disk| {
-            settle(next, disk)?;
-            next.backend_mut().begin_defragmentation(&mut disk.device)?;
-            wait(next, disk)
-        })
+        let path = self.writer.path().to_owned();
+        self.change(disk, |database, disk| database.defragment(disk, &path))
     }
 
     /// Skipping an entry of a new log would lose it. A replay of the old log repeats the history in its order.
@@ -168,7 +188,7 @@ impl Store {
         let from = replayed.max(self.oldest_revision());
         let found = self.changes_since(from)?.find(|(_, it)| it == change);
         let Some((revision, _)) = found else {
-            let next = self.applied_index + 1;
+            let next = self.applied_index() + 1;
             return Err(Error::Invalid(format!(
                 "entry {index} is not in the restored history: continue at entry {next}, or use restore_for_new_log"
             )));
@@ -177,57 +197,40 @@ impl Store {
         Ok(())
     }
 
-    fn commit_changes(
+    /// Commits what `write` adds to a batch.
+    fn commit<T>(
         &mut self,
         disk: &mut Disk,
-        index: u64,
-        changes: &[Change],
-    ) -> Result<i64, Error> {
-        changes.iter().try_for_each(Change::check)?;
-        self.commit(disk, index, |txn| {
-            for Change { key, value } in changes.iter().cloned() {
-                if let Some(value) = value {
-                    txn.put(key, value, 0);
-                } else {
-                    txn.delete_range(&KeyRange::One(key));
-                }
-            }
-        })
-    }
-
-    fn commit(
-        &mut self,
-        disk: &mut Disk,
-        index: u64,
-        change: impl FnOnce(&mut mvcc::WriteTxn<'_, DiskBackend>),
-    ) -> Result<i64, Error> {
-        self.writer.write(disk, |disk| {
-            self.mvcc.set_consistent_index(index);
-            let mut txn = self.mvcc.write();
-            change(&mut txn);
-            txn.end();
-            self.mvcc.flush();
-            settle(&mut self.mvcc, disk)
+        write: impl FnOnce(&mut Batch<'_>) -> T,
+    ) -> Result<T, Error> {
+        let applied_index = self.applied_index();
+        let result = self.change(disk, |database, disk| {
+            let mut batch = Batch::begin(database);
+            let result = write(&mut batch);
+            batch.commit(disk).map(|()| result)
         })?;
-        (self.revision, self.applied_index) = (self.mvcc.revision(), index);
-        Ok(self.revision)
+        if self.applied_index() > applied_index {
+            self.replayed_revision = None;
+        }
+        Ok(result)
     }
 
-    /// Removing history cannot be undone, so it happens in a clone. That costs no more than the pass over all keys.
-    fn replace(
+    /// An error closes the handle.
+    fn change<T>(
         &mut self,
         disk: &mut Disk,
-        save: impl FnOnce(&mut Mvcc, &mut Disk) -> Result<(), Error>,
-    ) -> Result<(), Error> {
-        let mut next = self.mvcc.clone();
-        self.writer.write(disk, |disk| save(&mut next, disk))?;
-        self.mvcc = next;
-        Ok(())
+        change: impl FnOnce(&mut Database, &mut Disk) -> Result<T, DbError>,
+    ) -> Result<T, Error> {
+        let Store { database, writer, .. } = self;
+        writer.write(disk, |disk| {
+            let changed = database.settle(disk).and_then(|()| change(database, disk));
+            changed.map_err(|error| Error::of_bolt(writer.path(), error))
+        })
     }
 
     fn check_readable(&self, revision: i64) -> Result<(), Error> {
         check_revision(revision)?;
-        if revision > self.revision {
+        if revision > self.revision() {
             return Err(Error::FutureRevision);
         }
         if revision < self.oldest_revision() { Err(Error::Compacted) } else { Ok(()) }
@@ -238,42 +241,15 @@ fn check_revision(revision: i64) -> Result<(), Error> {
     require(revision > 0, "revisions start at 1")
 }
 
-fn recover(disk: &mut Disk, path: &str) -> Result<Mvcc, Error> {
-    let mut mvcc = load(disk, path)?;
-    match settle(&mut mvcc, disk) {
-        // The keys must stay readable on a full disk. The next write tries again.
-        Err(Error::NoSpace) => load(disk, path),
-        settled => settled.map(|()| mvcc),
-    }
-}
-
-fn load(disk: &mut Disk, path: &str) -> Result<Mvcc, Error> {
+fn recover(disk: &mut Disk, path: &str) -> Result<Database, Error> {
     super::bolt::prepare(disk, path)?;
-    let options = BackendOptions { db: super::bolt::options(), ..BackendOptions::default() };
-    let backend = Opening::of_durable(&disk.device, path, options)?;
-    // A commit relies on these names being buckets or free.
-    let mut tx = backend.db().begin();
-    for name in Bucket::ALL.map(Bucket::name) {
-        let bucket = tx.create_bucket_if_missing(tx.root(), name.as_bytes());
-        bucket.map_err(|error| Error::damaged(path, format!("bucket {name}: {error}")))?;
-    }
-    let mvcc =
-        Mvcc::restore(backend, Rules::CURRENT).map_err(|error| Error::damaged(path, error))?;
-    check_revision(mvcc.revision()).map_err(|error| Error::damaged(path, error))?;
-    Ok(mvcc)
-}
-
-/// Commits the open batch, and runs the queued compaction.
-fn settle(mvcc: &mut Mvcc, disk: &mut Disk) -> Result<(), Error> {
-    loop {
-        mvcc.backend_mut().begin_commit(&mut disk.device)?;
-        wait(mvcc, disk)?;
-        if mvcc.step_compaction(COMPACTION_BATCH).is_none() {
-            return Ok(());
+    let mut database = Database::load(disk, path)?;
+    match database.settle(disk).map_err(|error| Error::of_bolt(path, error)) {
+        // The keys must stay readable on a full disk. The next write tries again.
+        Err(Error::NoSpace) => {
+            super::bolt::prepare(disk, path)?;
+            Database::load(disk, path)
         }
+        settled => settled.map(|()| database),
     }
-}
-
-fn wait(mvcc: &mut Mvcc, disk: &mut Disk) -> Result<(), Error> {
-    disk.device.wait(|device, ticket| Ok(mvcc.backend_mut().on_synced(ticket, device).map(drop)?))
 }

@@ -5,13 +5,14 @@ use std::ops::ControlFlow;
 use bolt::{Build, BuildError};
 use sha2::{Digest as _, Sha256};
 
-use super::{RESTORED_INDEX, Store, load, recover};
+use super::database::{Database, bucket};
+use super::{RESTORED_INDEX, Store, recover};
 use crate::api::bolt::replace;
 use crate::api::disk::BYTES_MAX;
 use crate::api::error::require;
 use crate::api::writer::Writer;
+use crate::mvcc::Bucket;
 use crate::mvcc::store::CONSISTENT_INDEX;
-use crate::mvcc::{Backend as _, Bucket, Revision};
 use crate::{Bolt, Change, Disk, Error};
 
 /// What errors call the bytes of a snapshot.
@@ -33,7 +34,8 @@ impl Store {
     /// # Ok::<(), quorarium_core::Error>(())
     /// ```
     pub fn snapshot(&self) -> Vec<u8> {
-        let mut bytes = Vec::new();
+        let in_use_bytes = usize::try_from(self.database.db().in_use_bytes());
+        let mut bytes = Vec::with_capacity(in_use_bytes.expect("the file is in memory"));
         self.build(Build::begin(&mut bytes))
             .expect("checked pages have sorted keys of legal sizes");
         let hash = Sha256::digest(&bytes);
@@ -95,22 +97,19 @@ impl Store {
         opened.map(Store::of)
     }
 
-    /// The backend can also hold a write that has failed, which the copy leaves out.
     fn build(&self, mut build: Build<'_>) -> Result<u64, BuildError> {
-        let end = Revision::new(self.revision.saturating_add(1), 0).to_bytes();
-        let index = self.applied_index.to_be_bytes();
-        for bucket in Bucket::ALL {
-            let mut result = build.bucket(bucket.name().as_bytes());
-            let end = (bucket == Bucket::Key).then_some(&end[..]);
-            self.mvcc.backend().scan(bucket, &[], end, &mut |key, value| {
-                let is_index = bucket == Bucket::Meta && key == CONSISTENT_INDEX;
+        for name in Bucket::ALL {
+            build.bucket(name.name().as_bytes())?;
+            let Some(bucket) = bucket(self.database.db(), name) else { continue };
+            let mut result = Ok(());
+            bolt::sound(bucket.walk(&[], &mut |key, value| {
                 // Equal stores must have equal snapshots, whether they were restored or not.
-                if bucket == Bucket::Meta && key == RESTORED_INDEX {
+                if name == Bucket::Meta && key == RESTORED_INDEX {
                     return ControlFlow::Continue(());
                 }
-                result = build.put(key, if is_index { &index } else { value });
+                result = build.put(key, value);
                 if result.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-            });
+            }));
             result?;
         }
         build.finish()
@@ -135,7 +134,7 @@ impl Checked<'_> {
             parts.ok_or_else(|| Error::damaged(NAME, "its SHA-256 is wrong or missing"))?;
         let mut trial = Disk::new();
         trial.write(NAME, 0, file)?;
-        let applied_index = load(&mut trial, NAME)?.consistent_index();
+        let applied_index = Database::load(&trial, NAME)?.applied_index;
         Ok(Checked { file, trial, applied_index })
     }
 }

@@ -49,7 +49,7 @@ impl Transaction<'_> {
     pub fn range(&self, keys: impl Into<Keys>) -> impl DoubleEndedIterator<Item = KeyValue> {
         let keys = keys.into();
         let stored =
-            self.store.scan(&keys, self.store.revision).map(|it| (it.key.clone(), Some(it)));
+            self.store.scan(&keys, self.store.revision()).map(|it| (it.key.clone(), Some(it)));
         let changed = self.latest.range(keys.bounds()).map(|(key, it)| (key.clone(), it.clone()));
         Overlay(Ends::of(stored), Ends::of(changed)).filter_map(|(_, state)| state)
     }
@@ -77,7 +77,7 @@ impl Transaction<'_> {
     }
 
     fn add(&mut self, change: Change) {
-        let mod_revision = self.store.revision + 1;
+        let mod_revision = self.store.revision() + 1;
         let state = change.value.clone().map(|value| {
             let before = self.get(&change.key).map(|it| (it.create_revision, it.version));
             let (create_revision, version) = before.unwrap_or((mod_revision, 0));

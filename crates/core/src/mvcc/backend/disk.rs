@@ -23,7 +23,7 @@ use bolt::{
 };
 
 /// The page fill percentage for the `key` bucket. It is high because revisions are written in order.
-const FILL_PERCENT_OF_REVISIONS: u32 = 90;
+pub(crate) const FILL_PERCENT_OF_REVISIONS: u32 = 90;
 
 /// Backend configuration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -280,7 +280,7 @@ impl DiskBackend {
     }
 
     /// The bucket without the open batch. Returns `None` if the open batch creates the bucket.
-    pub(crate) fn committed(&self, bucket: Bucket) -> Option<bolt::Bucket<'_>> {
+    fn committed(&self, bucket: Bucket) -> Option<bolt::Bucket<'_>> {
         self.tree(bucket).map(|tree| self.db.file().bucket_at(tree))
     }
 

@@ -16,6 +16,7 @@ mod opening;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use self::disk::FILL_PERCENT_OF_REVISIONS;
 pub use self::disk::{BackendError, BackendOptions, Busy, DiskBackend};
 pub use file::FileBackend;
 pub use memory::MemoryBackend;

@@ -23,9 +23,9 @@ impl<M: StateMachine> Replica<M> {
                 ready.messages.iter().try_for_each(|message| self.send(message.clone()))
             }
             (Some(Bug::ApplyBeforeSave), None) => {
-                let entries = ready.committed_entries.iter();
-                let mut commands = entries.take_while(|it| it.entry_type == EntryType::Normal);
-                commands.try_for_each(|entry| self.apply(disk, entry))
+                let entries = &ready.committed_entries;
+                let commands = entries.iter().take_while(|it| it.entry_type == EntryType::Normal);
+                self.apply(disk, &entries[..commands.count()])
             }
             (Some(Bug::RestoreBeforeSnapshot), Some(snapshot)) => {
                 self.machine.restore(disk, &snapshot.data)

@@ -1,21 +1,18 @@
-//! Replicas of a `Store` with their disks, a network, and clients that write and read one key.
+//! Clients that write and read one key on the network of a [`TestCluster`](crate::TestCluster), and the checks that need
+//! a replica's private state.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use raft::{EntryType, Randomness as _};
+use raft::EntryType;
 
 use super::bugs::Bug;
 use super::history::{self, Operation};
 use crate::api::replica::state::Standing;
-use crate::{
-    Change, Disk, ElectionTimeouts, Error, Event, Replica, ReplicaConfig, Store, Unsynced, Wal,
-};
+use crate::api::test_cluster::network::{Message, Network};
+use crate::{Change, Error, Event, Replica, Store, Unsynced, Wal};
 
 pub(super) type Failure = String;
-
-/// The sender, the recipient and the bytes.
-type Message = (u64, u64, Bytes);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Faults {
@@ -28,22 +25,14 @@ pub(super) enum Faults {
 
 const KEY: &str = "key";
 
+/// What the test knows about a host.
 #[derive(Default)]
 #[allow(clippy::struct_excessive_bools, reason = "they change independently")]
 pub(super) struct Machine {
-    pub(super) disk: Disk,
-    pub(super) replica: Option<Replica<Store>>,
     /// The start time of each unfinished request, and the value of a write.
     requests: BTreeMap<u64, (u64, Option<Bytes>)>,
-    /// The operations before the power cut of each later start.
-    pub(super) planned_cuts: Vec<u32>,
     /// The power cuts up to the first start that has succeeded after one.
-    early_cuts: usize,
-    has_recovered: bool,
-    /// For this many steps, the replica receives messages but does not work.
-    pub(super) stalled_steps: u32,
-    /// For this many ticks, its clock stands still.
-    pub(super) frozen_ticks: u32,
+    early_cuts: Option<usize>,
     /// Whether its disk has a log that has caught up.
     pub(super) is_current: bool,
     /// Whether its disk has a log that has caught up and seen an election.
@@ -74,13 +63,14 @@ pub(super) struct Counts {
     pub(super) snapshots: usize,
     pub(super) changes: usize,
     pub(super) leader_removals: usize,
+    pub(super) transfers: usize,
     pub(super) wipes: usize,
     pub(super) damages: usize,
     pub(super) catch_ups: usize,
 }
 
 impl Counts {
-    pub(super) fn all(self) -> [(&'static str, usize); 9] {
+    pub(super) fn all(self) -> [(&'static str, usize); 10] {
         [
             ("writes", self.writes),
             ("reads", self.reads),
@@ -88,6 +78,7 @@ impl Counts {
             ("snapshots", self.snapshots),
             ("changes", self.changes),
             ("leader removals", self.leader_removals),
+            ("transfers", self.transfers),
             ("wipes", self.wipes),
             ("damages", self.damages),
             ("catch-ups", self.catch_ups),
@@ -96,18 +87,14 @@ impl Counts {
 }
 
 pub(super) struct Cluster {
-    pub(super) dice: ElectionTimeouts,
+    pub(super) network: Network<Store>,
     pub(super) bug: Option<Bug>,
     /// The initial members are 1 to this ID.
     pub(super) founders: u64,
     pub(super) machines: BTreeMap<u64, Machine>,
     pub(super) machines_max: u64,
-    pub(super) network: Vec<Message>,
     /// Every message so far.
     pub(super) archive: Vec<Message>,
-    /// One side of a partition.
-    pub(super) isolated: BTreeSet<u64>,
-    pub(super) unsynced: Unsynced,
     /// Each set of voters that a member may have now, or may get from a proposed change.
     pub(super) possible_voters: Vec<Vec<u64>>,
     now: u64,
@@ -126,15 +113,12 @@ pub(super) struct Cluster {
 impl Cluster {
     pub(super) fn new(seed: u64, founders: u64) -> Cluster {
         Cluster {
-            dice: ElectionTimeouts::new(seed),
+            network: Network::new(seed, founders),
             bug: None,
             founders,
             machines: (1..=founders).map(|id| (id, Machine::default())).collect(),
             machines_max: founders + seed / 8 % 4,
-            network: Vec::new(),
             archive: Vec::new(),
-            isolated: BTreeSet::new(),
-            unsynced: Unsynced::Lost,
             possible_voters: vec![(1..=founders).collect()],
             now: 0,
             operations: Vec::new(),
@@ -147,26 +131,23 @@ impl Cluster {
     }
 
     pub(super) fn plan_power_cuts(&mut self, id: u64, cuts: &[u32], unsynced: Unsynced) {
-        self.machines.entry(id).or_default().planned_cuts = cuts.iter().rev().copied().collect();
-        self.unsynced = unsynced;
+        self.machine(id);
+        self.network.host(id).planned_cuts = cuts.iter().rev().copied().collect();
+        self.network.unsynced = unsynced;
     }
 
     pub(super) fn power_cuts_before_start(&self, id: u64) -> usize {
-        self.machines[&id].early_cuts
+        self.machines[&id].early_cuts.unwrap_or(self.network.hosts[&id].power_cuts)
     }
 
     pub(super) fn isolate_a_follower(&mut self) {
-        let leaders = self.leading();
-        self.isolated.extend((1..=3).find(|id| !leaders.contains(id)));
-    }
-
-    pub(super) fn heal(&mut self) {
-        self.isolated.clear();
+        let leaders = self.network.leading();
+        self.network.isolated.extend((1..=3).find(|id| !leaders.contains(id)));
     }
 
     pub(super) fn add_learner(&mut self, id: u64) {
-        self.machines.entry(id).or_default();
-        for leader in self.leading() {
+        self.machine(id);
+        for leader in self.network.leading() {
             let requested = self.replica(leader).add_learner(id);
             assert!(matches!(requested, Ok(_) | Err(Error::Busy)), "{requested:?}");
         }
@@ -178,8 +159,8 @@ impl Cluster {
             self.inject_fault(faults)?;
         }
         self.tick()?;
-        for id in self.leading() {
-            let is_write = self.roll(3) > 0;
+        for id in self.network.leading() {
+            let is_write = self.network.roll(3) > 0;
             self.request(id, is_write);
         }
         (0..4).try_for_each(|_| self.exchange(faults))
@@ -187,22 +168,14 @@ impl Cluster {
 
     /// Ends all faults. A new write and a new read must finish, and all members must catch up.
     pub(super) fn recover(&mut self) -> Result<(), Failure> {
-        self.heal();
-        for machine in self.machines.values_mut() {
-            machine.planned_cuts.clear();
-            machine.stalled_steps = 0;
-            machine.frozen_ticks = 0;
-            if !machine.disk.device.tripped() {
-                machine.disk.device.disarm_crash();
-            }
-        }
+        self.network.end_faults();
         let healed = self.now;
         for _ in 0..300 {
             let new = self.operations.iter().filter(|it| it.began > healed);
             let finished: Vec<bool> = new.map(|it| it.is_write).collect();
             let missing = [true, false].into_iter().find(|kind| !finished.contains(kind));
             if let Some(is_write) = missing {
-                self.leading().into_iter().for_each(|id| self.request(id, is_write));
+                self.network.leading().into_iter().for_each(|id| self.request(id, is_write));
             }
             self.tick()?;
             (0..4).try_for_each(|_| self.exchange(Faults::None))?;
@@ -210,20 +183,20 @@ impl Cluster {
                 return Ok(());
             }
         }
-        let replicas = self.machines.values().filter_map(|machine| machine.replica.as_ref());
+        let replicas = self.network.hosts.values().filter_map(|host| host.replica.as_ref());
         let lines: Vec<String> = replicas.map(describe).collect();
         Err(format!("the cluster never recovers:\n{}", lines.join("\n")))
     }
 
     pub(super) fn check_history(&mut self) -> Result<(), Failure> {
-        self.ids().into_iter().try_for_each(|id| self.observe(id))?;
+        self.network.ids().into_iter().try_for_each(|id| self.observe(id))?;
         let proposed = |value: &Bytes| u64::from_be_bytes(*value.first_chunk().unwrap());
         history::check(&self.operations, &self.order, proposed)
     }
 
     /// Checks that the store on a disk continues the writes of all other stores, or is behind them.
     pub(super) fn observe(&mut self, id: u64) -> Result<(), Failure> {
-        let mut disk = self.machine(id).disk.clone();
+        let mut disk = self.network.host(id).disk.clone();
         disk.crash(Unsynced::Kept);
         let store = Store::open(&mut disk, "/db").map_err(|error| error.to_string())?;
         let changes = store.changes_since(1).unwrap();
@@ -237,64 +210,44 @@ impl Cluster {
     }
 
     fn members_agree(&mut self) -> bool {
-        let [leader] = self.leading()[..] else { return false };
-        let members = self.replica(leader).members();
-        let applied = self.replica(leader).applied_index();
-        members.voters.iter().chain(&members.learners).all(|id| {
-            let machine = &self.machines[id];
-            let has_applied = machine.replica.as_ref().is_some_and(|it| it.applied == applied);
-            has_applied && machine.is_current && machine.requests.is_empty()
-        })
+        let is_idle =
+            |id: &u64| self.machines[id].is_current && self.machines[id].requests.is_empty();
+        self.network.settled_members().is_some_and(|members| members.iter().all(is_idle))
     }
 
     fn tick(&mut self) -> Result<(), Failure> {
-        for id in self.ids() {
-            let machine = self.machine(id);
-            machine.frozen_ticks = machine.frozen_ticks.saturating_sub(1);
-            let ticked = match &mut machine.replica {
-                Some(_) if machine.frozen_ticks > 0 => Ok(()),
-                Some(replica) => replica.tick(),
-                None => self.start(id),
-            };
-            self.survive(id, ticked)?;
+        for id in self.network.ids() {
+            let machine = self.machines.get_mut(&id).unwrap();
+            let power_cuts = self.network.host(id).power_cuts;
+            let ticked = self.network.tick(id, |disk, mut config| {
+                let is_founder = id <= self.founders && !machine.omits_founders;
+                config.initial_members = (1..=self.founders).filter(|_| is_founder).collect();
+                config.snapshot_bytes = 2000;
+                machine.requests.clear();
+                let store = Store::open(disk, "/db")?;
+                let replica = match Replica::open(disk, "/log", &config, store) {
+                    // An operator repairs a log whose state file is damaged too, but never accepts the only voter's loss.
+                    Err(Error::Damaged(_)) if machine.has_lost => {
+                        if !self.possible_voters.contains(&vec![id]) {
+                            Wal::repair(disk, "/log")?;
+                        }
+                        return Ok(None);
+                    }
+                    opened => opened?,
+                };
+                machine.early_cuts = machine.early_cuts.or((power_cuts > 0).then_some(power_cuts));
+                Ok(Some(Replica { bug: self.bug, ..replica }))
+            });
+            ticked.map_err(|error| format!("replica {id}: {error}"))?;
             self.check_replica(id)?;
         }
-        Ok(())
-    }
-
-    fn start(&mut self, id: u64) -> Result<(), Error> {
-        let is_founder = id <= self.founders && !self.machine(id).omits_founders;
-        let founders: Vec<u64> = (1..=self.founders).filter(|_| is_founder).collect();
-        let mut config = ReplicaConfig::new(id, &founders);
-        config.election_ticks = 5;
-        config.snapshot_bytes = 2000;
-        self.now += 1;
-        config.nonce = Some(self.now);
-        let machine = self.machines.get_mut(&id).unwrap();
-        let disk = &mut machine.disk;
-        if let Some(operations) = machine.planned_cuts.pop() {
-            disk.lose_power_after(operations);
-        }
-        let store = Store::open(disk, "/db")?;
-        let replica = match Replica::open(disk, "/log", &config, store) {
-            // An operator repairs a log whose state file is damaged too, but never accepts the only voter's loss.
-            Err(Error::Damaged(_)) if machine.has_lost => {
-                if !self.possible_voters.contains(&vec![id]) {
-                    Wal::repair(disk, "/log")?;
-                }
-                return Ok(());
-            }
-            opened => opened?,
-        };
-        machine.replica = Some(Replica { bug: self.bug, ..replica });
-        machine.has_recovered |= machine.early_cuts > 0;
         Ok(())
     }
 
     /// Checks what a replica has saved. A violation shows in the history only if more faults follow it.
     fn check_replica(&mut self, id: u64) -> Result<(), Failure> {
         let machine = self.machines.get_mut(&id).unwrap();
-        let Some(replica) = &machine.replica else { return Ok(()) };
+        let Some(replica) = self.network.replica(id) else { return Ok(()) };
         let term = replica.term();
         let log = replica.node.log();
         let uncommitted = log.entries(log.committed() + 1, log.last_index() + 1, raft::NO_LIMIT);
@@ -318,25 +271,6 @@ impl Cluster {
         Ok(())
     }
 
-    /// Only a power cut may stop a replica.
-    fn survive(&mut self, id: u64, result: Result<(), Error>) -> Result<(), Failure> {
-        let machine = self.machine(id);
-        if !machine.disk.device.tripped() {
-            return result.map_err(|error| format!("replica {id}: {error}"));
-        }
-        machine.early_cuts += usize::from(!machine.has_recovered);
-        self.stop(id);
-        Ok(())
-    }
-
-    pub(super) fn stop(&mut self, id: u64) {
-        let unsynced = self.unsynced;
-        let machine = self.machine(id);
-        machine.disk.crash(unsynced);
-        machine.replica = None;
-        machine.requests.clear();
-    }
-
     /// A value spans two sectors, so that a power cut can tear it. It starts with the time of its proposal.
     fn request(&mut self, id: u64, is_write: bool) {
         self.now += 1;
@@ -344,65 +278,49 @@ impl Cluster {
         if !is_write && self.reads_at_once {
             return self.record(id, began, None);
         }
-        let is_compacted = self.roll(4) == 0;
+        let is_compacted = self.network.roll(4) == 0;
         let replica = self.replica(id);
         let command = Store::write_command(&[Change::put(KEY, &value)]);
         let request = if is_write { replica.propose(command) } else { replica.read() };
         if is_compacted {
             replica.compact();
         }
-        let requests = &mut self.machines.get_mut(&id).unwrap().requests;
-        requests.insert(request.unwrap(), (began, is_write.then_some(value)));
+        // A leader is busy during a transfer.
+        if request != Err(Error::Busy) {
+            self.machine(id).requests.insert(request.unwrap(), (began, is_write.then_some(value)));
+        }
     }
 
     /// Lets each replica work, and then delivers the messages.
     fn exchange(&mut self, faults: Faults) -> Result<(), Failure> {
-        for id in self.ids() {
-            let worked = self.work(id);
-            self.survive(id, worked)?;
+        for id in self.network.ids() {
+            self.work(id).map_err(|error| format!("replica {id}: {error}"))?;
             self.check_replica(id)?;
         }
-        for (from, to, bytes) in std::mem::take(&mut self.network) {
-            let fate = if faults == Faults::None { 19 } else { self.roll(20) };
-            // The first three stay in the network, so that they arrive late or twice.
-            if fate < 3 {
-                self.network.push((from, to, bytes.clone()));
-            }
-            let arrives = fate >= 2
-                && fate != 3
-                && self.isolated.contains(&from) == self.isolated.contains(&to);
-            if let Some(replica) =
-                self.machines.get_mut(&to).and_then(|it| it.replica.as_mut()).filter(|_| arrives)
-            {
-                let received = match replica.receive(&bytes) {
-                    // A store that has outlived its log looks like a founder's other initial state.
-                    Err(Error::Malformed(_)) if replica.founding.is_some() => Ok(()),
-                    received => received,
-                };
-                self.survive(to, received)?;
-            }
-        }
-        Ok(())
+        let receive = |replica: &mut Replica<Store>, bytes: &[u8]| match replica.receive(bytes) {
+            // A store that has outlived its log looks like a founder's other initial state.
+            Err(Error::Malformed(_)) if replica.founding.is_some() => Ok(()),
+            received => received,
+        };
+        self.network.deliver(faults != Faults::None, receive).map_err(|error| error.to_string())
     }
 
     fn work(&mut self, id: u64) -> Result<(), Error> {
-        let Machine { disk, replica: Some(replica), stalled_steps: 0, .. } =
-            self.machines.get_mut(&id).unwrap()
-        else {
-            return Ok(());
-        };
-        let has_snapshot = replica.node.log().first_index().unwrap() > replica.applied + 1;
-        let output = replica.work(disk)?;
+        let awaits_snapshot =
+            |it: &Replica<Store>| it.node.log().first_index().unwrap() > it.applied + 1;
+        let had_snapshot = self.network.replica(id).is_some_and(awaits_snapshot);
+        let sent = self.network.in_flight.len();
+        let events = self.network.work(id)?;
+        let is_stalled = self.network.host(id).stalled_steps > 0;
+        let Some(replica) = self.network.replica(id).filter(|_| !is_stalled) else { return Ok(()) };
         if let Some(term) = replica.leading_term() {
             assert_eq!(*self.leaders.entry(term).or_insert(id), id, "term {term} has two leaders");
         }
-        self.counts.snapshots += usize::from(has_snapshot);
-        for (to, bytes) in output.messages {
-            let message = (id, to, Bytes::from(bytes));
-            self.archive.push(message.clone());
-            self.network.push(message);
+        self.counts.snapshots += usize::from(had_snapshot);
+        self.archive.extend_from_slice(&self.network.in_flight[sent..]);
+        for event in events {
+            self.answer(id, event);
         }
-        output.events.into_iter().for_each(|event| self.answer(id, event));
         Ok(())
     }
 
@@ -418,6 +336,7 @@ impl Cluster {
                 self.record(id, began, None);
             }
             Event::MembersChanged(_) => self.counts.changes += 1,
+            Event::LeadershipTransferred(_) => self.counts.transfers += 1,
             Event::Interrupted(request) => {
                 self.counts.interruptions += usize::from(requests.remove(&request).is_some());
             }
@@ -435,26 +354,14 @@ impl Cluster {
         self.operations.push(Operation { began, ended: self.now, seen, is_write });
     }
 
+    /// Adds the host if it is new.
     pub(super) fn machine(&mut self, id: u64) -> &mut Machine {
-        self.machines.get_mut(&id).unwrap()
-    }
-
-    pub(super) fn ids(&self) -> Vec<u64> {
-        self.machines.keys().copied().collect()
-    }
-
-    /// The replicas that consider themselves the leader.
-    pub(super) fn leading(&self) -> Vec<u64> {
-        let replicas = self.machines.values().filter_map(|machine| machine.replica.as_ref());
-        replicas.filter(|it| it.leader() == Some(it.id())).map(Replica::id).collect()
+        self.network.host(id);
+        self.machines.entry(id).or_default()
     }
 
     pub(super) fn replica(&mut self, id: u64) -> &mut Replica<Store> {
-        self.machines.get_mut(&id).and_then(|machine| machine.replica.as_mut()).unwrap()
-    }
-
-    pub(super) fn roll(&mut self, sides: usize) -> usize {
-        self.dice.below(u32::try_from(sides).unwrap()) as usize
+        self.network.host(id).replica.as_mut().unwrap()
     }
 }
 

@@ -1,73 +1,51 @@
-//! The seeded faults: partitions, power cuts, lost and damaged logs, and changes of members.
-
-use raft::Randomness as _;
+//! The seeded faults that the published test cluster lacks: lost and damaged logs, very old messages, and changes of
+//! members and leaders.
 
 use super::cluster::{Cluster, Failure, Faults, Loss};
-use crate::{Disk, Error, Unsynced};
+use crate::{Disk, Error};
 
 impl Cluster {
     pub(super) fn inject_fault(&mut self, faults: Faults) -> Result<(), Failure> {
         self.forget_old_voters();
-        let id = 1 + self.roll(self.machines.len()) as u64;
-        match self.roll(100) {
-            0..=2 => self.isolate_leaders(),
-            3 | 4 => _ = self.isolated.insert(id),
-            5..=11 => self.heal(),
-            12..=19 => self.plan_power_cut(id),
-            20..=23 => self.change_members(),
-            24 | 25 => self.machine(id).stalled_steps = 2 + self.dice.below(8),
-            26..=28 if self.can_spare(id) => self.lose_log(id)?,
-            26..=28 if faults == Faults::AnyLoss && self.is_remembered(id) => self.lose_log(id)?,
-            29..=32 => {
-                let first = self.roll(self.archive.len() + 1);
+        self.network.inject_fault();
+        let id = self.network.any_host();
+        match self.network.roll(100) {
+            0..=3 => self.change_members(),
+            4..=6 if self.can_spare(id) => self.lose_log(id)?,
+            4..=6 if faults == Faults::AnyLoss && self.is_remembered(id) => self.lose_log(id)?,
+            7..=10 => {
+                let first = self.network.roll(self.archive.len() + 1);
                 self.repeat_messages(id, first);
             }
+            11..=13 => self.transfer_leadership(id),
             _ => {}
         }
         // A stalled replica collects several changes of members, and then saves them at once.
-        for id in self.ids() {
-            match self.machine(id).stalled_steps {
-                0 => continue,
-                1 => self.tear_next_save(id),
-                _ => self.change_members(),
-            }
-            self.machine(id).stalled_steps -= 1;
+        if self.network.hosts.values().any(|host| host.stalled_steps > 0) {
+            self.change_members();
         }
         Ok(())
     }
 
-    /// A leader whose clock stands still does not notice that it is deposed.
-    fn isolate_leaders(&mut self) {
-        self.isolated = self.leading().into_iter().collect();
-        for id in self.leading() {
-            self.machine(id).frozen_ticks = self.dice.below(40);
+    fn transfer_leadership(&mut self, target: u64) {
+        for leader in self.network.leading() {
+            let requested = self.replica(leader).transfer_leadership(target);
+            assert!(
+                matches!(requested, Ok(_) | Err(Error::Busy | Error::Invalid(_))),
+                "{requested:?}"
+            );
         }
-    }
-
-    fn plan_power_cut(&mut self, id: u64) {
-        let operations = [self.dice.below(40), self.dice.below(40)];
-        let bits = u64::from(self.dice.below(u32::MAX)) * 0x1_0000_0001;
-        self.unsynced = [Unsynced::Lost, Unsynced::Kept, Unsynced::Torn(bits)][self.roll(3)];
-        let machine = self.machine(id);
-        machine.disk.lose_power_after(operations[0]);
-        machine.planned_cuts = operations[1..].iter().copied().filter(|it| *it < 20).collect();
-    }
-
-    /// Keeps the first sectors of the save, and so loses its hard state.
-    fn tear_next_save(&mut self, id: u64) {
-        self.unsynced = Unsynced::Torn((2 << self.roll(8)) - 1);
-        self.machine(id).disk.lose_power_after(1);
     }
 
     /// Asks each leader for a random change. A third of the changes are about the leader itself.
     fn change_members(&mut self) {
-        for leader in self.leading() {
-            let any = 1 + self.roll(self.machines.len() + 1) as u64;
-            let id = if self.roll(3) == 0 { leader } else { any.min(self.machines_max) };
+        for leader in self.network.leading() {
+            let any = 1 + self.network.roll(self.machines.len() + 1) as u64;
+            let id = if self.network.roll(3) == 0 { leader } else { any.min(self.machines_max) };
             let before = self.replica(leader).members().voters;
             let mut voters = before.clone();
             voters.retain(|voter| *voter != id);
-            let is_added = voters == before && self.roll(4) > 0;
+            let is_added = voters == before && self.network.roll(4) > 0;
             // A leader learns of a loss too late to reject the change itself.
             let has_loss = self.machines.values().any(|machine| machine.has_lost);
             let is_safe = |voters| self.has_current_majority(voters, raft::NONE);
@@ -77,14 +55,14 @@ impl Cluster {
             let requested = if is_added {
                 voters.push(id);
                 self.replica(leader).add_voter(id)
-            } else if self.roll(2) == 0 {
+            } else if self.network.roll(2) == 0 {
                 self.replica(leader).add_learner(id)
             } else {
                 self.replica(leader).remove_member(id)
             };
             match requested {
                 Ok(_) => {
-                    self.machines.entry(id).or_default();
+                    self.machine(id);
                     self.counts.leader_removals += usize::from(id == leader);
                     self.possible_voters.push(voters);
                 }
@@ -112,12 +90,12 @@ impl Cluster {
 
     /// Earlier and proposed voters no longer matter once all members have applied the leader's whole log.
     fn forget_old_voters(&mut self) {
-        let [leader] = self.leading()[..] else { return };
+        let [leader] = self.network.leading()[..] else { return };
         let leader = self.replica(leader);
         let last = leader.node.log().last_id();
         let voters = leader.members().voters;
         let has_applied = |id: &u64| {
-            let replica = self.machines[id].replica.as_ref();
+            let replica = self.network.replica(*id);
             replica.is_some_and(|it| it.applied == last.index && it.node.log().last_id() == last)
         };
         if voters.iter().all(has_applied) {
@@ -127,47 +105,48 @@ impl Cluster {
 
     /// Cuts the power, and then wipes or damages the disk.
     fn lose_log(&mut self, id: u64) -> Result<(), Failure> {
-        self.stop(id);
+        self.network.stop(id);
         self.observe(id)?;
-        let mut disk = std::mem::take(&mut self.machine(id).disk);
+        let mut disk = std::mem::take(&mut self.network.host(id).disk);
         let mut files = disk.device.files();
         files.retain(|(path, file)| {
             path.starts_with("/log/") && path != "/log/id" && disk.device.data_end(file.file) > 0
         });
-        let kind = if files.is_empty() { 0 } else { self.roll(8) };
+        let kind = if files.is_empty() { 0 } else { self.network.roll(8) };
         match kind {
             0 | 1 => disk = Disk::new(),
-            2 => remove_log(&mut disk, self.roll(2) == 0).map_err(|error| error.to_string())?,
+            2 => remove_log(&mut disk, self.network.roll(2) == 0)
+                .map_err(|error| error.to_string())?,
             _ => {
-                let (path, file) = &files[self.roll(files.len())];
+                let (path, file) = &files[self.network.roll(files.len())];
                 let written = disk.read_range(path, 0..disk.device.data_end(file.file)).unwrap();
                 let len = written.iter().rposition(|byte| *byte != 0).map_or(1, |last| last + 1);
                 // The last records are the most likely to have only one other copy.
-                let reach = if self.roll(2) == 0 { len } else { len.min(1000) };
-                let offset = (len - 1 - self.roll(reach)) as u64;
+                let reach = if self.network.roll(2) == 0 { len } else { len.min(1000) };
+                let offset = (len - 1 - self.network.roll(reach)) as u64;
                 if kind == 3 {
                     disk.set_len(path, offset).and_then(|()| disk.sync(path)).unwrap();
                 } else {
-                    disk.device.corrupt(path, offset, 1 << self.roll(8)).unwrap();
+                    disk.device.corrupt(path, offset, 1 << self.network.roll(8)).unwrap();
                 }
             }
         }
         *(if kind < 3 { &mut self.counts.wipes } else { &mut self.counts.damages }) += 1;
 
         let omits_founders =
-            !self.leaders.is_empty() && (!self.is_remembered(id) || self.roll(2) == 0);
+            !self.leaders.is_empty() && (!self.is_remembered(id) || self.network.roll(2) == 0);
         let term = self.leaders.last_key_value().map_or(0, |(term, _)| *term);
         let loss =
             Loss { term, applied: self.applied, messages: self.archive.len(), is_noticed: false };
         // The replica may get the messages of its last catching up again, and may meet a deposed leader.
         let before = std::mem::replace(&mut self.machine(id).last_loss, loss);
-        match self.roll(3) {
+        match self.network.roll(3) {
             0 => self.repeat_messages(id, before.messages),
-            1 if !self.isolated.is_empty() => _ = self.isolated.insert(id),
+            1 if !self.network.isolated.is_empty() => _ = self.network.isolated.insert(id),
             _ => {}
         }
+        self.network.host(id).disk = disk;
         let machine = self.machine(id);
-        machine.disk = disk;
         machine.is_current = false;
         machine.has_history = false;
         machine.has_lost = true;
@@ -178,7 +157,7 @@ impl Cluster {
     /// Sends a replica a run of its earlier messages again, however old they are.
     fn repeat_messages(&mut self, id: u64, first: usize) {
         let old = self.archive[first..].iter().filter(|(_, to, _)| *to == id);
-        self.network.extend(old.take(40).cloned());
+        self.network.in_flight.extend(old.take(40).cloned());
     }
 }
 

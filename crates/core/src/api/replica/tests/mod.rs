@@ -29,7 +29,7 @@ fn run(seed: u64, faults: Faults, prepare: impl Fn(&mut Cluster)) -> Result<Coun
 
 /// Runs each seed, and requires that they reach each counted event.
 fn run_seeds(faults: Faults, default: std::ops::Range<u64>) {
-    let mut sums = [0; 9];
+    let mut sums = [0; 10];
     let mut failed = Vec::new();
     for seed in reference::range("SEEDS", default) {
         match run(seed, faults, |_| {}) {
@@ -62,7 +62,7 @@ fn script(cluster: &mut Cluster) -> Result<(), Failure> {
     for step in 0..44 {
         match step {
             22 => cluster.isolate_a_follower(),
-            32 => cluster.heal(),
+            32 => cluster.network.isolated.clear(),
             38 => cluster.add_learner(4),
             _ => cluster.step(Faults::None)?,
         }
