@@ -64,13 +64,15 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
     process::exit_code_of(PROGRAM, &words)
 }
 
-/// Measures `quorarium-core`: beside `redb`, its `growth` with ten times the work, and in a `browser`.
+/// Measures `quorarium-core`: beside `redb` and `raft-rs`, its `growth` with ten times the work, and in a `browser`.
 fn core(options: &[String]) -> Result<ExitCode, Failure> {
     match options.iter().map(String::as_str).collect::<Vec<_>>()[..] {
-        [] => rivals::redb(&[]).and_then(|()| core_in_browser()),
-        [table @ ("redb" | "growth")] => rivals::redb(&[table]).map(|()| ExitCode::SUCCESS),
+        [] => rivals::core(&[]).and_then(|()| core_in_browser()),
+        [table @ ("redb" | "raft-rs" | "growth")] => {
+            rivals::core(&[table]).map(|()| ExitCode::SUCCESS)
+        }
         ["browser"] => core_in_browser(),
-        _ => Err("usage: cargo xtask bench core [redb|growth|browser]".into()),
+        _ => Err("usage: cargo xtask bench core [redb|raft-rs|growth|browser]".into()),
     }
 }
 

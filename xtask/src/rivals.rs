@@ -48,11 +48,15 @@ pub(crate) fn build(area: &str) -> Result<Vec<String>, Failure> {
     Ok(words)
 }
 
-/// Runs the program that compares `quorarium-core` with redb.
-pub(crate) fn redb(tables: &[&str]) -> Result<(), Failure> {
-    let manifest = "--manifest-path=crates/dev/bench/rivals/redb/Cargo.toml";
-    let run = ["run", "--quiet", "--release", "--target-dir=target/rivals/redb", manifest, "--"];
-    process::run("cargo", &[&run, tables].concat())
+/// Runs the program that compares `quorarium-core` with redb and raft-rs.
+pub(crate) fn core(tables: &[&str]) -> Result<(), Failure> {
+    let status = Command::new("cargo")
+        .args(["run", "--quiet", "--release", "--target-dir=target/rivals/core"])
+        .args(["--manifest-path=crates/dev/bench/rivals/core/Cargo.toml", "--"])
+        .args(tables)
+        .env("PROTOC", protoc()?)
+        .status()?;
+    if status.success() { Ok(()) } else { Err(format!("the benchmark failed ({status})").into()) }
 }
 
 /// Builds the ZooKeeper benchmark against Debian's libraries, and returns the options for `java`.

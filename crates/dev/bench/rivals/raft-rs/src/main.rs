@@ -1,8 +1,5 @@
 //! Benchmarks raft-rs 0.7 for `cargo xtask bench raft`.
 //!
-//! The driver follows raft-rs's documentation and its `five_mem_node` example, with in-memory storage: persist, send,
-//! `advance`, apply.
-//!
 //! ```text
 //! quorarium-peer-raft-rs [--batch] [--filter WORD] [--budget-ms N]
 //! ```
@@ -13,13 +10,15 @@
 #[path = "../../../src/shared/mod.rs"]
 mod shared;
 
-use raft_rs::eraftpb::{ConfState, Entry, Message, MessageType};
+mod member;
+
+use member::Member;
+use raft_rs::eraftpb::{Entry, Message, MessageType};
 use raft_rs::storage::MemStorage;
 use raft_rs::{Config, RawNode, StateRole, Storage};
 use shared::cluster::{Cluster, Log, Setup};
 use shared::consensus::{self, Options};
 use shared::measure::Effort;
-use slog::{Discard, Logger, o};
 
 fn main() {
     let words: Vec<String> = std::env::args().skip(1).collect();
@@ -35,14 +34,6 @@ fn main() {
     consensus::run::<Group, MemoryLog>(&filter, options, effort, report);
 }
 
-/// One raft-rs node.
-struct Member {
-    node: RawNode<MemStorage>,
-    applied: u64,
-    /// Whether the node has received input since it was last idle.
-    is_awake: bool,
-}
-
 /// A group of raft-rs nodes.
 struct Group {
     members: Vec<Member>,
@@ -56,33 +47,6 @@ fn slot(id: u64) -> usize {
 
 fn entry(payload: &[u8]) -> Entry {
     Entry { data: payload.to_vec().into(), ..Entry::default() }
-}
-
-impl Member {
-    /// Processes all of the node's pending work.
-    fn work(&mut self, wire: &mut Vec<Message>) {
-        let node = &mut self.node;
-        while node.has_ready() {
-            let store = node.store().clone();
-            let mut ready = node.ready();
-            wire.extend(ready.take_messages());
-            self.applied += ready.take_committed_entries().len() as u64;
-            if !ready.entries().is_empty() {
-                store.wl().append(ready.entries()).expect("entries follow one another");
-            }
-            if let Some(state) = ready.hs() {
-                store.wl().set_hardstate(state.clone());
-            }
-            wire.extend(ready.take_persisted_messages());
-            let mut light = node.advance(ready);
-            if let Some(commit) = light.commit_index() {
-                store.wl().mut_hard_state().set_commit(commit);
-            }
-            wire.extend(light.take_messages());
-            self.applied += light.take_committed_entries().len() as u64;
-            node.advance_apply();
-        }
-    }
 }
 
 impl Group {
@@ -108,12 +72,7 @@ impl Cluster for Group {
                 batch_append: setup.may_batch,
                 ..Config::default()
             };
-            let state = ConfState { voters: voters.clone(), ..ConfState::default() };
-            let storage = MemStorage::new_with_conf_state(state);
-            let logger = Logger::root(Discard, o!());
-            let node = RawNode::new(&config, storage, &logger);
-            let node = node.expect("the configuration makes sense");
-            Member { node, applied: 0, is_awake: true }
+            Member::new(&config, &voters)
         };
         Self { members: (1..=setup.nodes).map(member).collect(), cut: None, wire: Vec::new() }
     }
@@ -174,12 +133,7 @@ impl Cluster for Group {
     }
 
     fn compact(&mut self) {
-        for Member { node, applied, .. } in &self.members {
-            let store = node.store();
-            if *applied > store.first_index().expect("a log in memory answers") + 16 {
-                store.wl().compact(applied - 8).expect("what was applied is in the log");
-            }
-        }
+        self.members.iter().for_each(Member::compact);
     }
 }
 
