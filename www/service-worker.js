@@ -6,7 +6,7 @@
 // - The browser activates a new service worker only when no tab uses the previous one. Until then the older builds
 //   stay, so an open tab can still load its own workers.
 //
-// The manual is not cached. Saved clusters are in IndexedDB, which this file never opens.
+// The manual and the example page are not cached. Saved clusters are in IndexedDB, which this file never opens.
 
 const FILES = [/* files */];
 const DOCUMENTS = [/* documents */];

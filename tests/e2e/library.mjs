@@ -2,6 +2,7 @@
 //
 // QUORARIUM_BUILT is the built page of examples/browser. The project with a git dependency builds the last commit.
 
+import { spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -143,9 +144,11 @@ async function fillsTheQuota(open, context) {
 function pasteReadme(folder) {
   const readme = readFileSync("crates/core/README.md", "utf8");
   const blocks = (language) => [...readme.matchAll(new RegExp("```" + language + "\n(.*?)```", "gs"))].map(([, code]) => code);
-  same(blocks("rust").length, 4, "the examples");
-  const [store, counter, crashes, visits] = blocks("rust");
+  same(blocks("rust").length, 5, "the examples");
+  const [store, counter, lock, crashes, visits] = blocks("rust");
   check(counter.split("\n").filter(Boolean).length <= 40, "the replicated counter has at most 40 lines");
+  const queue = readFileSync("crates/core/examples/queue.rs", "utf8");
+  check(queue.split("\n").length < 80, "the job queue and its test have under 80 lines");
   const files = {
     "Cargo.toml": `[package]\nname = "outside"\nedition = "2024"\n[profile.dev]\ndebug = false
       ${blocks("toml")[0].replace("URL", pathToFileURL(resolve(".")).href)}
@@ -154,12 +157,13 @@ function pasteReadme(folder) {
       wasm-bindgen-futures = "0.4"`,
     "src/main.rs": `mod store { ${store.replace("fn main", "pub fn main")} }
       mod counter { ${counter.replace("fn main", "pub fn main")} }
+      mod lock { ${lock.replace("fn main", "pub fn main")} }
       mod crashes { ${crashes.replace("fn main", "pub fn main")} }
       ${visits}
       #[cfg(target_arch = "wasm32")]
       #[wasm_bindgen::prelude::wasm_bindgen]
       pub async fn visit() -> String { main(); format!("{:?}", count_visit().await) }
-      fn main() { store::main().unwrap(); counter::main().unwrap(); crashes::main(); }`,
+      fn main() { store::main().unwrap(); counter::main().unwrap(); lock::main().unwrap(); crashes::main(); }`,
     "index.html": `<meta charset="utf-8"><p id="status">…</p><script type="module">import init, { visit } from "./outside.js";
       document.querySelector("p").textContent = await init().then(visit).catch(String);</script>`,
   };
@@ -186,7 +190,11 @@ async function dependsByGit(folder) {
 function packages(folder) {
   const all = JSON.parse(run(".", ["cargo", "metadata", "--no-deps", "--format-version=1"])).packages;
   const published = all.filter(({ publish }) => publish === null).map(({ name }) => `--package=${name}`);
-  run(".", ["cargo", "package", "--allow-dirty", `--target-dir=${folder}`, ...published]);
+  const options = ["package", "--allow-dirty", "--color=never", `--target-dir=${folder}`, ...published];
+  const { status, stderr } = spawnSync("cargo", options, { encoding: "utf8" });
+  check(status === 0, stderr);
+  const warnings = [...new Set(stderr.match(/^warning.*/gm))];
+  same(warnings, ["warning: manifest has no documentation, homepage or repository"], "the warnings");
   check(readdirSync(join(folder, "package")).some((name) => /^quorarium-core-.*\.crate$/.test(name)), "the core is packaged");
 }
 

@@ -57,6 +57,17 @@ async function journey(page) {
   await app.getByText("A write survives the loss of the leader").first().waitFor();
 }
 
+async function libraryExample(page) {
+  await link(page.getByRole("navigation", { name: "Table of contents" }), "The core library").click();
+  const href = await link(page, "example page").evaluate((anchor) => anchor.href);
+  await page.goto(href);
+  await page.getByText("Ready.").waitFor();
+  await page.getByRole("button", { name: "Put" }).click();
+  await page.getByText("Saved greeting.").waitFor();
+  await page.reload();
+  await page.locator("#keys-3").getByText("greeting = hello").waitFor();
+}
+
 async function sidebarOnPhone(page) {
   await page.setViewportSize({ width: 390, height: 844 });
   await page.goto(new URL("tutorial.html", page.url()).href);
@@ -140,6 +151,11 @@ export const manual = [
     claim: "manual: every link leads to a file and heading, and every page links to the web app",
     journey: true,
     test: (place) => linksLeadSomewhere(place, `${place.address}subpath/`),
+  },
+  {
+    claim: "manual: the core library links to its example page, which keeps a key through a reload",
+    journey: true,
+    test: (place) => underSubpath(place, (address) => read(address, libraryExample)),
   },
   { claim: "manual: on a phone, a link to a section closes the sidebar", test: ({ address }) => read(address, sidebarOnPhone) },
   { claim: "manual: a theme that another book has stored changes no color", test: ({ address }) => read(address, themeOfAnotherBook) },

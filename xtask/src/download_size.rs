@@ -26,7 +26,7 @@ const EXAMPLE_PAGE: u64 = 300;
 
 /// Builds the example page, prints its size, and fails if that is above its limit.
 pub(crate) fn check_example() -> Result<(), Failure> {
-    crate::process::run("trunk", &["build", "--release", "--config", "examples/browser"])?;
+    crate::site::build_example(crate::site::Build::Release, Path::new(EXAMPLE))?;
     let size = weigh(Path::new(EXAMPLE))?.iter().map(|(_, bytes)| bytes).sum::<u64>().div_ceil(KB);
     println!("example page: {size} KB compressed, limit {EXAMPLE_PAGE} KB");
     if size <= EXAMPLE_PAGE { Ok(()) } else { Err("the example page is above its limit".into()) }

@@ -1,9 +1,10 @@
 //! Builds the static site. Trunk does the build, and then calls `cargo xtask finish-site` (`[[hooks]]` in Trunk.toml)
-//! to add the gallery, the style sheet, the documentation, the translations and the service worker.
+//! to add the gallery, the style sheet, the documentation, the translations, the library's example page and the service
+//! worker.
 
 use std::env;
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use crate::names::{self, DOCUMENT, RASTERIZER, SCENARIOS, STYLES};
@@ -14,6 +15,9 @@ use crate::{Failure, process, words};
 pub(crate) const TARGET: &str = "wasm32-unknown-unknown";
 /// Selects the page and its workers in a Cargo command.
 pub(crate) const PROGRAMS: [&str; 3] = ["--package=quorarium-app", "--target", TARGET];
+
+/// The site's folder for `examples/browser`.
+const EXAMPLE: &str = "example";
 
 /// One of the two builds of the web app.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -74,11 +78,22 @@ pub(crate) fn finish() -> Result<ExitCode, Failure> {
     }
     crate::manual::add(&folder)?;
     words::site::add_languages(&folder)?;
+    let is_release = env::var("TRUNK_PROFILE").is_ok_and(|profile| profile == "release");
+    build_example(if is_release { Build::Release } else { Build::Quick }, &folder.join(EXAMPLE))?;
     // A cached quick build would only hide a developer's changes.
-    if env::var("TRUNK_PROFILE").is_ok_and(|profile| profile == "release") {
+    if is_release {
         crate::offline::add(&folder)?;
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Builds the example page of `quorarium-core` into `folder`.
+pub(crate) fn build_example(build: Build, folder: &Path) -> Result<(), Failure> {
+    // Trunk would take a relative path from the example's folder.
+    let folder = std::path::absolute(folder)?;
+    let folder = folder.to_str().ok_or("the site's path is not UTF-8")?;
+    let option = if build == Build::Release { "--release" } else { "--features=in-site" };
+    process::run("trunk", &["build", "--config=examples/browser", option, "--dist", folder])
 }
 
 /// Returns the library after its license, which must be in every copy.

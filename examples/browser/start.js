@@ -1,0 +1,7 @@
+// Starts the program, whose two files Trunk.toml names in preload links. The page's policy forbids Trunk's inline script.
+
+const address = (id) => document.getElementById(id).href;
+
+import(address("program-js"))
+  .then((program) => program.default({ module_or_path: address("program-wasm") }))
+  .catch((error) => (document.getElementById("status").textContent = `Not started: ${error}. Reload to try again.`));
