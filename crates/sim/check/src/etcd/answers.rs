@@ -58,7 +58,8 @@ impl Answer<'_> {
     /// Records `kvs` as the complete contents of a range.
     fn range(&mut self, key: &Bytes, range_end: &Bytes, kvs: &[KeyValue]) {
         for kv in kvs {
-            let (key, value) = (self.names.key(&kv.key), Names::value(&kv.value));
+            let key = self.names.key(&kv.key);
+            let value = Names::value(&kv.value);
             self.see(key, Sees::Is(value));
         }
         for key in self.names.in_range(key, range_end) {

@@ -87,7 +87,8 @@ impl Names {
     }
 
     fn put_at(&mut self, put: &Put, revision: Option<i64>) {
-        let (key, value) = (self.key(&put.key), Names::value(&put.value));
+        let key = self.key(&put.key);
+        let value = Names::value(&put.value);
         if put.ignore_value {
             self.kept.insert(key);
             return;
@@ -104,7 +105,8 @@ impl Names {
 
     fn learn_kvs(&mut self, kvs: &[KeyValue]) {
         for kv in kvs {
-            let (key, value) = (self.key(&kv.key), Names::value(&kv.value));
+            let key = self.key(&kv.key);
+            let value = Names::value(&kv.value);
             // A read with `keys_only` returns an empty value for every revision.
             if !kv.value.is_empty() {
                 self.revisions.insert((key, kv.mod_revision), value);
@@ -220,7 +222,8 @@ impl Names {
         let leased = puts.into_iter().filter(|put| put.lease != 0 || put.ignore_lease);
         leased
             .map(|put| {
-                let (key, value) = (self.key(&put.key), Names::value(&put.value));
+                let key = self.key(&put.key);
+                let value = Names::value(&put.value);
                 let sees = if put.ignore_value { Sees::Not(0) } else { Sees::Is(value) };
                 Branch { sees: vec![(key, sees)], writes: vec![(key, 0)] }
             })

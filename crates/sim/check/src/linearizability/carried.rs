@@ -124,7 +124,8 @@ pub(crate) fn close(
     let witnessed = witnessed_writes(keys, window, &reads);
     let mut finished = Vec::new();
     for group in window.chunk_by(|one, next| one.id == next.id) {
-        let (operation, expiries) = (&group[0], &group[1..]);
+        let operation = &group[0];
+        let expiries = &group[1..];
         // A write that a read has seen is over. It must not explain a later read as well.
         let seen = only_write(group).and_then(|write| witnessed.get(&write));
         let seen =
