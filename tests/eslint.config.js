@@ -7,7 +7,7 @@ export default [
   // Build output, and copies of npm packages.
   { ignores: ["dist/", "**/target/", "www/vendor/"] },
   js.configs.recommended,
-  { files: ["www/**"], languageOptions: { globals: globals.browser } },
+  { files: ["www/**", "examples/browser/**"], languageOptions: { globals: globals.browser } },
   { files: ["www/service-worker.js"], languageOptions: { sourceType: "script", globals: globals.serviceworker } },
   // index.html loads it as a classic script.
   { files: ["www/theme.js"], languageOptions: { sourceType: "script" } },

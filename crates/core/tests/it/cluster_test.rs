@@ -4,7 +4,7 @@ use std::cell::Cell;
 use std::rc::Rc;
 
 use quorarium_core::{
-    Change, ClusterFailure, Disk, Error, StateMachine, Store, TestCluster, cluster_test,
+    Change, ClusterFailure, Disk, Error, Event, StateMachine, Store, TestCluster, cluster_test,
 };
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -87,7 +87,7 @@ fn each_mistake_fails_with_a_seed_that_repeats_it() {
         assert_eq!(count([failure.seed], mistake), Err(failure));
     }
     let message = count(0..1, Mistake::UsesLocalState).unwrap_err().message;
-    assert_eq!(message, "replicas 1 and 2 have different snapshots after the same commands");
+    assert!(message.starts_with("replicas 1 and 2 have different snapshots"), "{message}");
 }
 
 #[test]
@@ -104,6 +104,7 @@ fn faults_restart_replicas_and_change_the_leader_in_clusters_of_any_size() -> Re
             cluster.propose(Store::write_command(&[Change::put("key", [value])]))??;
             let leader = cluster.leader()?;
             assert_eq!(leader.machine().get("key").unwrap().value[..], [value]);
+            assert_eq!(leader.leader(), Some(leader.id()));
             leaders.insert(leader.id());
         }
         assert!(starts.get() > replicas + 3 && (leaders.len() > 1 || replicas == 1), "{replicas}");
@@ -122,5 +123,38 @@ fn request_without_a_majority_fails_until_the_cluster_heals() -> Result<(), Erro
     cluster.heal()?;
     assert!(matches!(cluster.propose(""), Err(Error::Invalid(_))));
     assert_eq!(cluster.read()?.revision(), 1);
+    Ok(())
+}
+
+#[test]
+fn leader_can_be_moved_removed_and_replaced_under_faults() {
+    let test = |cluster: &mut TestCluster<Store>| {
+        cluster.propose(Store::write_command(&[Change::put("a", "1")]))??;
+        while cluster.leader()?.members().voters != [2, 3, 7] {
+            let leader = cluster.leader()?;
+            let requested = match leader.members().voters[..] {
+                [1, 2, 3] => leader.add_voter(7),
+                _ if leader.id() == 1 => leader.transfer_leadership(7),
+                [1, ..] => leader.remove_member(1),
+                _ => break,
+            };
+            assert!(matches!(requested, Ok(_) | Err(Error::Busy)), "{requested:?}");
+        }
+        cluster.heal()?;
+        assert!(cluster.replica(7).unwrap().machine().get("a").is_some());
+        Ok(())
+    };
+    cluster_test(0..60, |disk| Store::open(disk, "/db"), test).unwrap();
+}
+
+#[test]
+fn tick_returns_only_the_events_of_own_requests_and_all_of_them() -> Result<(), Error> {
+    let mut cluster = TestCluster::new(3, |disk| Store::open(disk, "/db"))?;
+    let leader = cluster.leader()?;
+    let id = leader.id();
+    let request = leader.propose(Store::write_command(&[]))?;
+    assert_eq!(cluster.propose(Store::write_command(&[Change::put("a", "1")]))?, Ok(2));
+    assert_eq!(cluster.tick()?, [(id, Event::Applied(request, Ok(1)))]);
+    assert_eq!(cluster.tick()?, []);
     Ok(())
 }

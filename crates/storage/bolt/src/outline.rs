@@ -10,6 +10,9 @@ use std::ops::Range;
 use super::page::{ELEMENT_BYTES, Header, Page, u32_at};
 use super::{File, Problem};
 
+/// More than a branch of one page has children. A damaged branch can claim 65,535.
+const PREFETCHED_PAGES_MAX: usize = 256;
+
 /// A page whose element headers are in memory.
 pub(super) struct Outline<'a> {
     file: &'a File,
@@ -74,9 +77,10 @@ impl<'a> Stored<'a> {
     }
 }
 
-/// Touches the headers of these pages, and then the keys of the leaves among them. The processor fetches many at once, whereas
-/// a check waits for each.
+/// Touches the headers of the first of these pages, and then their keys. The processor fetches many at once, whereas a
+/// check waits for each.
 pub(super) fn prefetch(file: &File, pages: impl Iterator<Item = u64>) {
+    let pages = pages.take(PREFETCHED_PAGES_MAX);
     let starts: Vec<_> = pages.filter_map(|id| Some((file.offset(id), file.lent(id)?))).collect();
     let headers: Vec<Header> = starts.iter().map(|(_, bytes)| Header::parse(bytes)).collect();
     let mut keys = Vec::new();

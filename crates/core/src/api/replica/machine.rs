@@ -49,7 +49,7 @@ pub trait StateMachine {
     /// what one [`work`](crate::Replica::work) has committed, up to about 1 MiB at a time.
     ///
     /// The default calls [`apply`](StateMachine::apply) for each command. A state on the disk can save them all at once
-    /// instead, as [`Store`](crate::Store) does. If your state wraps a `Store`, pass this call on to it.
+    /// instead, as [`Store`](crate::Store#impl-StateMachine-for-Store) does. Its example shows how to wrap it.
     ///
     /// ```
     /// use quorarium_core::{Change, Disk, StateMachine, Store};
@@ -75,7 +75,8 @@ pub trait StateMachine {
     fn restore(&mut self, disk: &mut Disk, snapshot: &[u8]) -> Result<(), Error>;
 
     /// A state that is stored on the disk returns the index of its last command, and the replica skips the commands up
-    /// to it. Save that index atomically with each command, and include it in the snapshot.
+    /// to it. Save that index atomically with each command, and include it in the snapshot. If any part of the state
+    /// is only in memory, return 0.
     fn applied_index(&self) -> u64 {
         0
     }

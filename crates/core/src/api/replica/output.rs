@@ -56,6 +56,18 @@ pub enum Event<Response> {
     LeadershipTransferred(u64),
 }
 
+impl<Response> Event<Response> {
+    pub(crate) fn request(&self) -> u64 {
+        match *self {
+            Event::Applied(request, _)
+            | Event::MembersChanged(request)
+            | Event::Readable(request)
+            | Event::Interrupted(request)
+            | Event::LeadershipTransferred(request) => request,
+        }
+    }
+}
+
 impl<Response> Default for Output<Response> {
     fn default() -> Self {
         Output { messages: Vec::new(), events: Vec::new() }

@@ -15,6 +15,9 @@ struct EncodedCommand {
     compaction: Option<i64>,
     #[prost(message, repeated, tag = "3")]
     conditions: Vec<EncodedCondition>,
+    /// Gives a write without changes some bytes, because only Raft's own entries are empty.
+    #[prost(bool, tag = "4")]
+    is_empty: bool,
 }
 
 #[derive(Message)]
@@ -86,9 +89,10 @@ impl Store {
         let change = |Change { key, value }| EncodedChange { key, value };
         let condition =
             |Condition { key, expected }| EncodedCondition { key, expected: Some(expected) };
+        let is_empty = changes.is_empty() && conditions.is_empty();
         let changes = changes.iter().cloned().map(change).collect();
         let conditions = conditions.iter().cloned().map(condition).collect();
-        EncodedCommand { changes, compaction: None, conditions }.encode_to_vec()
+        EncodedCommand { changes, compaction: None, conditions, is_empty }.encode_to_vec()
     }
 
     /// Encodes a [`Store::compact`] for [`Replica::propose`](crate::Replica::propose).
@@ -96,7 +100,7 @@ impl Store {
         EncodedCommand { compaction: Some(revision), ..EncodedCommand::default() }.encode_to_vec()
     }
 
-    /// Runs a command that cannot join a batch. Returns an error that is this replica's own.
+    /// Runs a command that cannot join a batch. Only an error that is this replica's own stops it.
     fn run_alone(
         &mut self,
         disk: &mut Disk,
@@ -104,6 +108,7 @@ impl Store {
         command: Command,
     ) -> Result<Response, Error> {
         let response = match command {
+            // The entry is already applied, so this only checks the replay.
             Command::Write(_, changes) => self.apply(disk, index, &changes),
             // A replay repeats this call on the same revisions, so it needs no applied index.
             Command::Compact(revision) => self.compact(disk, revision).map(|()| self.revision()),
@@ -122,7 +127,7 @@ impl Store {
 impl Command {
     fn decode(bytes: Bytes) -> Result<Command, Error> {
         let invalid = |detail| Error::Invalid(format!("not a command of a store: {detail}"));
-        let EncodedCommand { changes, compaction, conditions } =
+        let EncodedCommand { changes, compaction, conditions, .. } =
             EncodedCommand::decode(bytes).map_err(|error| invalid(error.to_string()))?;
         if let Some(revision) = compaction {
             return Ok(Command::Compact(revision));
@@ -133,10 +138,8 @@ impl Command {
         let condition =
             |EncodedCondition { key, expected }| Some(Condition { key, expected: expected? });
         let conditions = conditions.into_iter().map(condition).collect::<Option<_>>();
-        Ok(Command::Write(
-            conditions.ok_or_else(|| invalid("unknown condition".to_owned()))?,
-            changes,
-        ))
+        let conditions = conditions.ok_or_else(|| invalid("unknown condition".to_owned()))?;
+        Ok(Command::Write(conditions, changes))
     }
 
     /// Adds the command to a batch. Returns `None` for a compaction, and for an entry that is already applied.
@@ -154,6 +157,40 @@ impl Command {
 
 /// The commands come from [`Store::write_command`], [`Store::write_if_command`] and [`Store::compact_command`]. All writes
 /// between two compactions of a batch have one commit.
+///
+/// A state machine that wraps a store passes the trait's calls on by their full names, because `Store` has its own `apply` and
+/// `restore`. This one turns each of its commands into one write:
+///
+/// ```
+/// use quorarium_core::{Bytes, Change, Disk, Error, StateMachine, Store, cluster_test};
+///
+/// struct Tags(Store);
+///
+/// impl StateMachine for Tags {
+///     type Response = Result<i64, Error>;
+///
+///     fn apply(&mut self, disk: &mut Disk, index: u64, tag: &[u8]) -> Result<Self::Response, Error> {
+///         Ok(self.apply_batch(disk, &[(index, Bytes::copy_from_slice(tag))])?.remove(0))
+///     }
+///     fn apply_batch(&mut self, disk: &mut Disk, tags: &[(u64, Bytes)]) -> Result<Vec<Self::Response>, Error> {
+///         let write = |(index, tag): &(u64, Bytes)| (*index, Store::write_command(&[Change::put(tag, "")]).into());
+///         self.0.apply_batch(disk, &tags.iter().map(write).collect::<Vec<_>>())
+///     }
+///     fn snapshot(&self) -> Vec<u8> {
+///         self.0.snapshot()
+///     }
+///     fn restore(&mut self, disk: &mut Disk, snapshot: &[u8]) -> Result<(), Error> {
+///         StateMachine::restore(&mut self.0, disk, snapshot)
+///     }
+///     // Omit this if any part of the state is only in memory.
+///     fn applied_index(&self) -> u64 {
+///         self.0.applied_index()
+///     }
+/// }
+///
+/// cluster_test(0..10, |disk| Store::open(disk, "/db").map(Tags), |cluster| Ok(cluster.propose("red")?.map(drop)?))?;
+/// # Ok::<(), quorarium_core::ClusterFailure>(())
+/// ```
 impl StateMachine for Store {
     /// The store's revision, or why all replicas have rejected the command.
     type Response = Result<i64, Error>;

@@ -122,7 +122,7 @@ impl Store {
     }
 
     /// Iterates over the changes of one key from either end, oldest first, each with its revision. After a compaction, it
-    /// starts with the value that the key had at [`Store::oldest_revision`].
+    /// starts with the value that the key had at [`Store::oldest_revision`], or with its deletion at that revision.
     ///
     /// ```
     /// # use quorarium_core::{Change, Disk, Store};

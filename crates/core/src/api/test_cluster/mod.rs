@@ -3,6 +3,8 @@
 pub(super) mod network;
 pub(crate) mod seeds;
 
+use std::collections::BTreeSet;
+
 use raft::NodeId;
 
 use self::network::Network;
@@ -18,13 +20,15 @@ const REQUEST_TICKS: u32 = 1000;
 const HOPS: usize = 6;
 
 type Events<Response> = Vec<(NodeId, Event<Response>)>;
+type Ended<Response> = (Request, Event<Response>);
 type Open<M> = Box<dyn Fn(&mut Disk) -> Result<M, Error>>;
 
 /// Replicas of a [`StateMachine`] with their disks, a network, and a client. [`cluster_test`](crate::cluster_test) runs it
 /// with faults from each of many seeds.
 ///
-/// The replicas have the IDs from 1 on, and keep their logs in `/log`. They take a snapshot every few commands. Time passes
-/// only within a call, and equal calls give equal runs.
+/// The replicas have the IDs from 1 on, and keep their logs in `/log`. They take a snapshot every few commands. A member that
+/// you add through the [leader](TestCluster::leader) starts on an empty disk. Time passes only within a call, and equal calls
+/// give equal runs.
 ///
 /// ```
 /// use quorarium_core::{Change, Store, TestCluster};
@@ -46,7 +50,20 @@ type Open<M> = Box<dyn Fn(&mut Disk) -> Result<M, Error>>;
 pub struct TestCluster<M: StateMachine> {
     network: Network<M>,
     open: Open<M>,
+    founders: Vec<NodeId>,
     has_faults: bool,
+    /// The client's requests that have had no event, also those that it has given up.
+    requests: BTreeSet<Request>,
+    /// The events of the user's own requests since the last `tick`.
+    events: Events<M::Response>,
+}
+
+/// A replica reuses its numbers after a restart, so the power cuts before a request are part of its identity.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Request {
+    leader: NodeId,
+    power_cuts: usize,
+    number: u64,
 }
 
 impl<M: StateMachine> TestCluster<M> {
@@ -86,22 +103,28 @@ impl<M: StateMachine> TestCluster<M> {
     fn start(seed: u64, replicas: u64, open: Open<M>) -> Result<TestCluster<M>, Error> {
         require((1..=100).contains(&replicas), "a cluster has 1 to 100 members")?;
         let network = Network::new(seed, replicas);
-        let mut cluster = TestCluster { network, open, has_faults: false };
+        let mut cluster = TestCluster {
+            founders: network.ids(),
+            network,
+            open,
+            has_faults: false,
+            requests: BTreeSet::new(),
+            events: Vec::new(),
+        };
         cluster.heal()?;
         Ok(cluster)
     }
 
-    /// Proposes a command until a leader responds, and returns that response. **The command can be applied more than
-    /// once,** as with any client that retries. Put a request ID or a [`Condition`](crate::Condition) into it if that matters.
+    /// Proposes a command until a leader responds, and returns that response. Without one in 1,000 ticks, it returns
+    /// [`Error::Unavailable`].
     ///
-    /// Without a response in 1,000 ticks, it returns [`Error::Unavailable`].
+    /// **The command can be applied more than once,** as with any client that retries. Give it a request ID or a
+    /// [`Condition`](crate::Condition) if that matters. No copy is applied after this call has returned a response. To test a
+    /// copy that your own network delays, propose an old command again.
     pub fn propose(&mut self, command: impl AsRef<[u8]>) -> Result<M::Response, Error> {
         self.request(
             |leader| leader.propose(&command),
-            |_, request, event| {
-                let Event::Applied(it, response) = event else { return None };
-                (it == request).then_some(response)
-            },
+            |_, event| if let Event::Applied(_, response) = event { Some(response) } else { None },
         )
     }
 
@@ -110,10 +133,15 @@ impl<M: StateMachine> TestCluster<M> {
         Ok(self.leader()?.machine())
     }
 
-    /// Waits for a leader that a majority confirms. [`TestCluster::tick`] returns the events of your requests to it.
+    /// Waits for a leader that a majority has just confirmed, and that is not transferring its leadership.
+    /// [`TestCluster::tick`] returns the events of your requests to it. Under faults, they can be [`Error::Busy`] or
+    /// interrupted, so repeat them until they have had their effect.
     pub fn leader(&mut self) -> Result<&mut Replica<M>, Error> {
-        let id = self.confirmed_leader()?;
-        Ok(self.network.host(id).replica.as_mut().expect("a response needs a running replica"))
+        let id = self.request(Replica::read, |replica, event| {
+            let leads = replica.leader() == Some(replica.id()) && !replica.is_transferring();
+            (leads && matches!(event, Event::Readable(_))).then(|| replica.id())
+        })?;
+        Ok(self.network.host(id).replica.as_mut().expect("a leader runs"))
     }
 
     /// Returns a replica, unless it is stopped. Its state can be stale.
@@ -121,9 +149,11 @@ impl<M: StateMachine> TestCluster<M> {
         self.network.replica(id)
     }
 
-    /// Starts the stopped replicas, advances all clocks, and delivers messages. Returns each event with its replica.
+    /// Starts the stopped replicas, advances all clocks, and delivers messages. Returns the events of your own requests since
+    /// the last call, each with its replica.
     pub fn tick(&mut self) -> Result<Events<M::Response>, Error> {
-        self.step(self.has_faults)
+        self.step(self.has_faults)?;
+        Ok(std::mem::take(&mut self.events))
     }
 
     /// Cuts the power of a replica. It starts again at the next tick.
@@ -151,7 +181,7 @@ impl<M: StateMachine> TestCluster<M> {
     pub fn heal(&mut self) -> Result<(), Error> {
         self.has_faults = false;
         self.network.end_faults();
-        self.confirmed_leader()?;
+        self.leader()?;
         for _ in 0..REQUEST_TICKS {
             if self.network.settled_members().is_some() {
                 return Ok(());
@@ -165,95 +195,92 @@ impl<M: StateMachine> TestCluster<M> {
         assert!(self.network.hosts.contains_key(&id), "the cluster has no replica {id}");
     }
 
-    fn confirmed_leader(&mut self) -> Result<NodeId, Error> {
-        self.request(Replica::read, |id, request, event| {
-            matches!(event, Event::Readable(it) if it == request).then_some(id)
-        })
-    }
-
-    /// Sends a request to a leader until `accept` returns the response in an event.
+    /// Sends a request to a leader until `accept` returns the response in its event.
     fn request<T>(
         &mut self,
         send: impl Fn(&mut Replica<M>) -> Result<u64, Error>,
-        accept: impl Fn(NodeId, u64, Event<M::Response>) -> Option<T>,
+        accept: impl Fn(&Replica<M>, Event<M::Response>) -> Option<T>,
     ) -> Result<T, Error> {
-        let mut attempt: Option<Attempt> = None;
+        let mut attempt: Option<(Request, u32)> = None;
         for tick in 0..REQUEST_TICKS {
             if self.has_faults && tick == FAULTY_TICKS {
                 self.network.end_faults();
             }
             let has_faults = self.has_faults && tick < FAULTY_TICKS;
-            if attempt.is_none_or(|it| tick >= it.tick + ATTEMPT_TICKS) {
-                attempt = self.attempt(tick, &send)?;
+            if attempt.is_none_or(|(_, deadline)| tick >= deadline) {
+                attempt = self.send(&send)?.map(|request| (request, tick + ATTEMPT_TICKS));
             }
-            let events = self.step(has_faults)?;
-            // A restart closes the connection, and the replica then reuses the number of the request.
-            attempt = attempt.filter(|it| self.network.host(it.leader).power_cuts == it.power_cuts);
-            let Some(Attempt { leader, request, .. }) = attempt else { continue };
-            let mut events = events.into_iter().filter(|(id, _)| *id == leader);
-            if let Some(response) = events.find_map(|(_, event)| accept(leader, request, event)) {
-                let is_lost = has_faults && self.network.roll(8) == 0;
-                if !is_lost {
-                    return Ok(response);
-                }
+            let is_awaited = |request: &Request| attempt.is_some_and(|(it, _)| it == *request);
+            let ended = self.step(has_faults)?.into_iter().find(|(request, _)| is_awaited(request));
+            let Some((request, event)) = ended else { continue };
+            let response = self.network.replica(request.leader).and_then(|it| accept(it, event));
+            let is_lost = has_faults && self.network.roll(8) == 0;
+            if let Some(response) = response.filter(|_| !is_lost) {
+                return Ok(response);
             }
         }
         Err(Error::Unavailable("no leader has responded in 1,000 ticks".to_owned()))
     }
 
-    /// A client cannot tell a deposed leader from the real one.
-    fn attempt(
+    /// Picks any replica that claims to lead, because a client cannot tell a deposed leader from the real one.
+    fn send(
         &mut self,
-        tick: u32,
         send: impl Fn(&mut Replica<M>) -> Result<u64, Error>,
-    ) -> Result<Option<Attempt>, Error> {
+    ) -> Result<Option<Request>, Error> {
         let leaders = self.network.leading();
         let Some(&leader) = leaders.get(self.network.roll(leaders.len().max(1))) else {
             return Ok(None);
         };
         let host = self.network.host(leader);
-        match send(host.replica.as_mut().expect("a leader runs")) {
-            Ok(request) => Ok(Some(Attempt { leader, request, tick, power_cuts: host.power_cuts })),
-            Err(Error::Busy) => Ok(None),
-            Err(error) => Err(error),
-        }
+        let number = match send(host.replica.as_mut().expect("a leader runs")) {
+            Err(Error::Busy) => return Ok(None),
+            admitted => admitted?,
+        };
+        let request = Request { leader, power_cuts: host.power_cuts, number };
+        self.requests.insert(request);
+        Ok(Some(request))
     }
 
-    fn step(&mut self, has_faults: bool) -> Result<Events<M::Response>, Error> {
+    /// Runs one tick, and returns the client's requests that have ended.
+    fn step(&mut self, has_faults: bool) -> Result<Vec<Ended<M::Response>>, Error> {
         if has_faults {
             self.network.inject_fault();
         }
+        self.network.add_new_members();
         let ids = self.network.ids();
         for id in &ids {
             self.network.tick(*id, |disk, mut config| {
-                config.initial_members.clone_from(&ids);
+                if self.founders.contains(id) {
+                    config.initial_members.clone_from(&self.founders);
+                }
                 config.snapshot_bytes = 500;
                 let machine = (self.open)(disk)?;
                 Replica::open(disk, "/log", &config, machine).map(Some)
             })?;
         }
-        let mut events = Vec::new();
+        let mut ended = Vec::new();
         for _ in 0..HOPS {
-            for id in &ids {
-                events.extend(self.network.work(*id)?.into_iter().map(|event| (*id, event)));
-            }
+            ids.iter().try_for_each(|id| self.work(*id, &mut ended))?;
             if self.network.in_flight.is_empty() {
                 break;
             }
             self.network.deliver(has_faults, Replica::receive)?;
         }
-        Ok(events)
+        Ok(ended)
     }
-}
 
-/// A request that the client waits for.
-#[derive(Clone, Copy)]
-struct Attempt {
-    leader: NodeId,
-    request: u64,
-    tick: u32,
-    /// The leader's, so far.
-    power_cuts: usize,
+    fn work(&mut self, id: NodeId, ended: &mut Vec<Ended<M::Response>>) -> Result<(), Error> {
+        for event in self.network.work(id)? {
+            let power_cuts = self.network.host(id).power_cuts;
+            let request = Request { leader: id, power_cuts, number: event.request() };
+            if self.requests.remove(&request) {
+                ended.push((request, event));
+            } else {
+                self.events.push((id, event));
+            }
+        }
+        Ok(())
+    }
 }
 
 impl<M: StateMachine> std::fmt::Debug for TestCluster<M> {

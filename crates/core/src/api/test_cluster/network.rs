@@ -63,6 +63,14 @@ impl<M: StateMachine> Network<M> {
         })
     }
 
+    /// Adds a host for each member that a leader has added.
+    pub(crate) fn add_new_members(&mut self) {
+        let leaders = self.leading().into_iter().filter_map(|id| self.replica(id));
+        for id in leaders.flat_map(member_ids).collect::<Vec<_>>() {
+            self.host(id);
+        }
+    }
+
     pub(crate) fn ids(&self) -> Vec<NodeId> {
         self.hosts.keys().copied().collect()
     }
@@ -81,8 +89,7 @@ impl<M: StateMachine> Network<M> {
     pub(crate) fn settled_members(&self) -> Option<Vec<NodeId>> {
         let [id] = self.leading()[..] else { return None };
         let leader = self.replica(id)?;
-        let raft::ConfState { voters, learners, .. } = leader.members();
-        let members = [voters, learners].concat();
+        let members = member_ids(leader);
         let is_settled = |it: &Replica<M>| {
             Some(it.applied_index()) == leader.replicated_index(id) && !it.is_catching_up()
         };
@@ -229,4 +236,9 @@ impl<M: StateMachine> Network<M> {
     pub(crate) fn roll(&mut self, sides: usize) -> usize {
         self.dice.below(sides.try_into().unwrap_or(u32::MAX)) as usize
     }
+}
+
+fn member_ids<M: StateMachine>(replica: &Replica<M>) -> Vec<NodeId> {
+    let raft::ConfState { voters, learners, .. } = replica.members();
+    [voters, learners].concat()
 }

@@ -22,7 +22,7 @@ use crate::{Disk, Error, Outcome, StateMachine, TestCluster};
 #[error("{message}\nreplay it with the seeds [{seed}]")]
 #[non_exhaustive]
 pub struct ClusterFailure {
-    /// The same test with this seed fails again.
+    /// The same test with this seed fails again, unless it has randomness of its own, such as the order of a `HashMap`.
     pub seed: u64,
     /// The text of the error or panic.
     pub message: String,
@@ -35,17 +35,16 @@ impl fmt::Debug for ClusterFailure {
     }
 }
 
-/// Runs `test` on three replicas [with the faults](TestCluster::with_faults) of each seed. It fails by an error or, except
-/// in WebAssembly, by a panic, also one of the state machine.
-///
-/// The faults then end. All replicas must have equal [snapshots](StateMachine::snapshot), and again after a restart. Equal
-/// states must therefore give equal bytes: use a `BTreeMap`, and not a `HashMap`.
+/// Runs `test` on three replicas [with the faults](TestCluster::with_faults) of each seed, and then
+/// [compares the replicas](TestCluster::check_replicas). A seed fails by an error or, except in WebAssembly, by a panic, also
+/// one of the state machine. Only your test can tell whether the responses are right, so assert them.
 ///
 /// This job queue gives each job once, although its client retries:
 ///
 /// ```
 #[doc = include_str!("../../../examples/queue.rs")]
 /// ```
+#[allow(clippy::test_attr_in_doctest, reason = "`cargo test --example queue` runs that test")]
 pub fn cluster_test<M: StateMachine>(
     seeds: impl IntoIterator<Item = u64>,
     open: impl Fn(&mut Disk) -> Result<M, Error> + Clone + 'static,
@@ -55,31 +54,44 @@ pub fn cluster_test<M: StateMachine>(
         let outcome = attempt(|| {
             let mut cluster = TestCluster::with_faults(seed, 3, open.clone())?;
             test(&mut cluster)?;
-            let before = common_state(&mut cluster)?;
-            cluster.network.ids().into_iter().for_each(|id| cluster.crash(id));
-            let is_kept = common_state(&mut cluster)? == before;
-            if is_kept { Ok(()) } else { Err("a restart has changed the state".into()) }
+            cluster.check_replicas()
         });
         outcome.map_err(|message| ClusterFailure { seed, message })
     })
 }
 
-/// Ends the faults, and returns the snapshot that all members have.
-fn common_state<M: StateMachine>(
-    cluster: &mut TestCluster<M>,
-) -> Result<Vec<u8>, Box<dyn std::error::Error>> {
-    cluster.heal()?;
-    let members = cluster.network.settled_members().expect("healing has waited for them");
-    let mut replicas = members.into_iter().filter_map(|id| cluster.replica(id));
-    let first = replicas.next().expect("a cluster has a voter");
-    let state = first.machine().snapshot();
-    match replicas.find(|other| other.machine().snapshot() != state) {
-        None => Ok(state),
-        Some(other) => Err(format!(
-            "replicas {} and {} have different snapshots after the same commands",
-            first.id(),
-            other.id()
-        )
-        .into()),
+impl<M: StateMachine> TestCluster<M> {
+    /// Ends the faults. All members must then have equal [snapshots](StateMachine::snapshot), and the same again after a
+    /// restart. Equal states must therefore give equal bytes: use a `BTreeMap`, and not a `HashMap`.
+    ///
+    /// ```
+    /// use quorarium_core::{Change, Store, TestCluster};
+    ///
+    /// for seed in 0..10 {
+    ///     let mut cluster = TestCluster::with_faults(seed, 5, |disk| Store::open(disk, "/db"))?;
+    ///     cluster.propose(Store::write_command(&[Change::put("a", "1")]))??;
+    ///     cluster.check_replicas()?;
+    /// }
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    pub fn check_replicas(&mut self) -> Outcome {
+        let before = self.common_snapshot()?;
+        self.network.ids().into_iter().for_each(|id| self.crash(id));
+        let is_kept = self.common_snapshot()? == before;
+        if is_kept { Ok(()) } else { Err("a restart has changed the snapshot".into()) }
+    }
+
+    fn common_snapshot(&mut self) -> Result<Vec<u8>, Box<dyn std::error::Error>> {
+        self.heal()?;
+        let members = self.network.settled_members().expect("healing has waited for them");
+        let mut replicas = members.into_iter().filter_map(|id| self.replica(id));
+        let first = replicas.next().expect("a cluster has a voter");
+        let snapshot = first.machine().snapshot();
+        let Some(other) = replicas.find(|other| other.machine().snapshot() != snapshot) else {
+            return Ok(snapshot);
+        };
+        let replicas = format!("replicas {} and {}", first.id(), other.id());
+        let causes = "look for a HashMap, a clock, or a field that `restore` omits";
+        Err(format!("{replicas} have different snapshots after the same commands: {causes}").into())
     }
 }
