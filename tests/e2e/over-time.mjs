@@ -138,6 +138,32 @@ async function lessons(_, context, address) {
   await says(page, /autopurge.purgeInterval: every 1 min.*The transaction log peaks at/);
 }
 
+async function interruptedLoad(first, context, address) {
+  await first.leader();
+  await first.output("put first word");
+  await runLoad(first, 900, 200);
+  await first.page.locator("[data-growing=true]").waitFor();
+  const second = await Visitor.arrive(context, address);
+  const takeOver = second.page.getByRole("button", { name: "Take over" });
+  await takeOver.waitFor();
+  check(await first.page.locator("[data-growing=true]").isVisible(), "the load is still running");
+  await takeOver.click();
+  await first.page.locator(".notice", { hasText: "took over this cluster" }).waitFor();
+  await first.page.close();
+  await second.hurry();
+  await loadGoesOn(second, "in the second tab");
+  await second.reload();
+  await loadGoesOn(second, "after a reload");
+}
+
+async function loadGoesOn(visitor, when) {
+  await until(`a read ${when}`, async () => (await visitor.run("get first")).ok);
+  same(await visitor.output("get first"), "first\nword", `the write before the load, ${when}`);
+  const applied = async () => Math.max(...(await visitor.state()).nodes.map((node) => Number(node.applied)));
+  const before = await applied();
+  await until(`the load to go on ${when}`, async () => (await applied()) > before + 200);
+}
+
 export const overTime = [
   {
     claim: "over time: a load, a setting and a mark lead into the box, and a reload keeps both runs",
@@ -147,6 +173,10 @@ export const overTime = [
   { claim: "over time: pointing, zoom, the keyboard and the CSV", test: (place) => visit(place, pointAndZoom) },
   { claim: "over time: only Defragment shrinks the file", test: (place) => visit(place, compactAndDefragment) },
   { claim: "over time: Cancel stops a load", test: (place) => visit(place, cancel) },
+  {
+    claim: "over time: a load goes on in a second tab that takes over, and after a reload",
+    test: (place) => visit(place, (visitor, context) => interruptedLoad(visitor, context, place.address)),
+  },
   ...Object.entries(SCREENS).flatMap(([screen, viewport]) => [
     {
       claim: `over time: no text is cut, and a load that cannot fit is refused: ${screen}`,
