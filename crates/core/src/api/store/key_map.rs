@@ -21,7 +21,7 @@ use crate::mvcc::chunk::Chunk;
 const LEAF_SLOTS: usize = 128;
 /// Keys that arrive in order fill a leaf this far, so that later keys between them split nothing at first.
 const SORTED_SLOTS: usize = LEAF_SLOTS - 16;
-/// A range prepares this many values at a time.
+/// A lookup compares this many tags at a time, and a range prepares this many values.
 const GROUP_SLOTS: usize = 16;
 
 /// Only `first` can be empty.
@@ -177,8 +177,17 @@ impl<V> Leaf<V> {
     }
 
     fn slot_of(&self, key: &[u8]) -> Option<usize> {
-        let mut slots = memchr::memchr_iter(tag(key), &self.tags[..self.values.len()]);
-        slots.find(|slot| self.pair(*slot).is_some_and(|(known, _)| known == key))
+        let tag = tag(key);
+        // Without an early exit, the comparison of a whole group is one instruction.
+        let has_tag = |tags: &[u8; GROUP_SLOTS]| {
+            tags.iter().fold(0, |has, it| has | u8::from(*it == tag)) > 0
+        };
+        let groups = (0..self.values.len()).step_by(GROUP_SLOTS).zip(self.tags.as_chunks().0);
+        groups.filter(|(_, tags)| has_tag(tags)).find_map(|(first, tags)| {
+            let is_key = |slot: usize| self.pair(slot).is_some_and(|(known, _)| known == key);
+            let mut slots = (first..self.values.len()).zip(tags);
+            slots.find(|(slot, it)| **it == tag && is_key(*slot)).map(|(slot, _)| slot)
+        })
     }
 
     fn order(&self) -> &[u8] {
