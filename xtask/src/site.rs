@@ -89,11 +89,16 @@ pub(crate) fn finish() -> Result<ExitCode, Failure> {
 
 /// Builds the example page of `quorarium-core` into `folder`.
 pub(crate) fn build_example(build: Build, folder: &Path) -> Result<(), Failure> {
+    let mut trunk = process::command("trunk");
+    trunk.args(["build", "--config=examples/browser", "--public-url=./", "--dist"]);
     // Trunk would take a relative path from the example's folder.
-    let folder = std::path::absolute(folder)?;
-    let folder = folder.to_str().ok_or("the site's path is not UTF-8")?;
-    let option = if build == Build::Release { "--release" } else { "--features=in-site" };
-    process::run("trunk", &["build", "--config=examples/browser", option, "--dist", folder])
+    trunk.arg(std::path::absolute(folder)?);
+    match build {
+        Build::Release => trunk.arg("--release"),
+        // Cargo would warn that the feature's dependency is unused. Lint reports any other warning.
+        Build::Quick => trunk.arg("--features=in-site").env("CARGO_BUILD_WARNINGS", "allow"),
+    };
+    if trunk.status()?.success() { Ok(()) } else { Err("the example page did not build".into()) }
 }
 
 /// Returns the library after its license, which must be in every copy.
