@@ -110,8 +110,7 @@ impl Chunks {
 
     /// Returns the size of the payloads in `range`, which must exist.
     pub(crate) fn bytes_in(&self, range: Range<usize>) -> u64 {
-        let sizes = self.rows(range).flat_map(|(_, all, places)| places.map(|at| all.size(at)));
-        sizes.map(|size| size as u64).sum()
+        self.rows(range).map(|(_, payloads, places)| payloads.bytes_in(places)).sum()
     }
 
     pub(crate) fn clear(&mut self) {
@@ -237,13 +236,16 @@ impl Chunks {
         if count >= self.len {
             return self.clear();
         }
-        self.bytes -= self.bytes_in(0..count);
         self.len -= count;
+        let mut start = self.skipped;
         self.skipped += count;
         while self.skipped >= CHUNK {
-            self.full.pop_front();
+            let dropped = self.full.pop_front().expect("entries remain after this chunk");
+            self.bytes -= dropped.payloads.bytes_in(start..CHUNK);
             self.skipped -= CHUNK;
+            start = 0;
         }
+        self.bytes -= self.chunk(0).payloads.bytes_in(start..self.skipped);
     }
 }
 
@@ -274,6 +276,8 @@ mod tests {
             number
         };
         let all = chunks.fitting(0..chunks.len(), 1000, u64::MAX);
+        let bytes: u64 = all.iter().map(|entry| entry.data.len() as u64).sum();
+        assert_eq!([chunks.bytes(), chunks.bytes_in(0..chunks.len())], [bytes; 2], "the size");
         all.into_iter().enumerate().map(read).collect()
     }
 

@@ -68,6 +68,18 @@ impl Payloads {
         }
     }
 
+    /// Returns the size in bytes of the payloads in `places`.
+    #[inline]
+    pub(crate) fn bytes_in(&self, places: Range<usize>) -> u64 {
+        match self {
+            Self::Copied { ends, .. } | Self::Packed { ends, .. } => {
+                let start = |at: usize| at.checked_sub(1).map_or(0, |before| ends[before]);
+                u64::from(start(places.end) - start(places.start))
+            }
+            Self::Apart(all) => all[places].iter().map(|payload| payload.len() as u64).sum(),
+        }
+    }
+
     #[inline]
     pub(crate) fn push(&mut self, payload: Bytes) {
         if payload.len() > SMALL || !self.copies(&payload) {
@@ -159,6 +171,16 @@ mod tests {
         let mut all = Vec::new();
         payloads.for_each(0..payloads.len(), |payload| all.push(payload));
         let sizes: Vec<_> = (0..payloads.len()).map(|at| payloads.size(at)).collect();
+        for start in 0..=sizes.len() {
+            for end in start..=sizes.len() {
+                let sum: usize = sizes[start..end].iter().sum();
+                assert_eq!(
+                    payloads.bytes_in(start..end),
+                    sum as u64,
+                    "{start}..{end} of {sizes:?}"
+                );
+            }
+        }
         assert!(all.iter().map(Bytes::len).eq(sizes), "each has its size");
         all
     }
