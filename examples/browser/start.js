@@ -1,4 +1,4 @@
-// Starts the program, whose two files Trunk.toml names in preload links. The page's policy forbids Trunk's inline script.
+// Starts the program from the preload links that Trunk.toml adds. The page's policy forbids Trunk's inline script.
 
 const address = (id) => document.getElementById(id).href;
 
