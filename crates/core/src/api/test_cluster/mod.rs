@@ -52,7 +52,7 @@ pub struct TestCluster<M: StateMachine> {
     open: Open<M>,
     founders: Vec<NodeId>,
     has_faults: bool,
-    /// The client's requests that have had no event, also those that it has given up.
+    /// The client's requests that have had no event, also those that it has retried.
     requests: BTreeSet<Request>,
     /// The events of the user's own requests since the last `tick`.
     events: Events<M::Response>,
