@@ -91,6 +91,17 @@ fn each_mistake_fails_with_a_seed_that_repeats_it() {
 }
 
 #[test]
+fn state_that_a_restart_loses_fails_the_check_even_without_faults() -> Result<(), Error> {
+    let mistake = Mistake::RestoresNothing;
+    let open = move |_: &mut Disk| Ok(Counter { count: 0, last_request: 0, local: 0, mistake });
+    let mut cluster = TestCluster::new(1, open)?;
+    (1..=30).try_for_each(|request| cluster.propose([request]).map(drop))?;
+    let failure = cluster.check_replicas().unwrap_err();
+    assert_eq!(failure.to_string(), "a restart has changed the snapshot");
+    Ok(())
+}
+
+#[test]
 fn faults_restart_replicas_and_change_the_leader_in_clusters_of_any_size() -> Result<(), Error> {
     for replicas in 1..=5 {
         let starts = Rc::new(Cell::new(0));
@@ -136,7 +147,8 @@ fn leader_can_be_moved_removed_and_replaced_under_faults() {
                 [1, 2, 3] => leader.add_voter(7),
                 _ if leader.id() == 1 => leader.transfer_leadership(7),
                 [1, ..] => leader.remove_member(1),
-                _ => break,
+                [2, 3, 7] => break,
+                ref other => panic!("the voters are {other:?}"),
             };
             assert!(matches!(requested, Ok(_) | Err(Error::Busy)), "{requested:?}");
         }
