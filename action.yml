@@ -3,7 +3,7 @@ description: Installs a release of Quorarium, and links it as etcd
 
 inputs:
   version:
-    description: The release's tag, such as v0.9.0. The default is the version of this action.
+    description: The release's tag, such as v0.10.0. The default is the version of this action.
     required: false
 
 outputs:
