@@ -90,11 +90,6 @@ impl Narration {
         self.times().take_while(|at_ns| *at_ns <= now_ns).count()
     }
 
-    /// Returns when the next stop is due, if it has no conditions.
-    pub(super) fn next_ns(&self, now_ns: u64) -> Option<u64> {
-        self.times().find(|at_ns| *at_ns > now_ns)
-    }
-
     fn meanwhile(&self, place: usize) -> Option<&(u64, String)> {
         self.stops.get(place)?.meanwhile.as_ref()
     }

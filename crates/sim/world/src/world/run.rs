@@ -400,11 +400,6 @@ impl World {
         self.narration.reached(now_ns)
     }
 
-    /// Returns when the next stop is due, unless it depends on a condition.
-    pub fn next_stop_ns(&self, now_ns: u64) -> Option<u64> {
-        self.narration.next_ns(now_ns)
-    }
-
     /// Returns when the note or question on a scenario line was due.
     pub fn said_ns(&self, line: u32) -> Option<u64> {
         self.narration.said_ns(line)

@@ -262,11 +262,6 @@ impl Keys {
         Keys { key: key.into(), until: Until::One }
     }
 
-    /// All keys with this prefix.
-    pub fn prefix(key: impl Into<String>) -> Keys {
-        Keys { key: key.into(), until: Until::Prefix }
-    }
-
     pub(super) fn print_flags(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         flag(f, "--prefix", self.until == Until::Prefix)?;
         flag(f, "--from-key", self.until == Until::FromKey)
