@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::ensemble::ZabPhase;
 use super::external::{ExternalClientView, LeaseView};
 use crate::NarrationView;
-use crate::base::{Node, Outcome, Role, Timer, Tone};
+use crate::base::{Node, Role, Timer, Tone};
 use crate::invariant::{State, Violation};
 
 /// The cluster at one point in time.
@@ -210,12 +210,6 @@ pub struct LossView {
 /// The clients and their operations.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClientsView {
-    /// Up to 64 pending operations, oldest first.
-    pub pending: Vec<OperationView>,
-    /// Up to 32 recently completed operations, newest last.
-    pub ended: Vec<OperationView>,
-    /// The number of pending operations.
-    pub in_flight: u64,
     /// The number of acknowledged operations.
     pub acknowledged: u64,
     /// The number of operations that definitely had no effect.
@@ -227,8 +221,8 @@ pub struct ClientsView {
     pub external: Vec<ExternalClientView>,
     /// The first few leases.
     pub leases: Vec<LeaseView>,
-    /// The running workloads.
-    pub loads: Vec<LoadView>,
+    /// Whether a workload is running.
+    pub has_load: bool,
     /// Up to 64 watches of the console and workloads, oldest first.
     pub watchers: Vec<WatcherView>,
 }
@@ -246,44 +240,12 @@ pub struct WatcherView {
     pub connected: bool,
     /// What it watches, as a scenario command.
     pub command: String,
-    /// The revision at which the watch would resume.
-    pub next_revision: i64,
     /// The number of events received.
     pub events: u64,
     /// Up to 16 recent events as etcdctl prints them, oldest first.
     pub latest: Vec<String>,
     /// Why it ended.
     pub ended: Option<Phrase>,
-}
-
-/// A client's operation.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct OperationView {
-    /// Request id.
-    pub id: u64,
-    /// The client number. 0 is the console.
-    pub client: u32,
-    /// The destination server.
-    pub node: Node,
-    /// The request, as a scenario command.
-    pub command: String,
-    /// When it began.
-    pub started_ns: u64,
-    /// The end time and the outcome, once the operation has ended.
-    pub ended: Option<(u64, Outcome)>,
-    /// The revision in the response.
-    pub revision: Option<i64>,
-}
-
-/// A running workload.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LoadView {
-    /// The workload's client number.
-    pub client: u32,
-    /// The workload, as a scenario command.
-    pub command: String,
-    /// The number of operations started.
-    pub begun: u64,
 }
 
 /// One line in the event log.

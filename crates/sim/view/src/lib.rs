@@ -54,8 +54,8 @@ pub use annotations::{Annotations, Client, ClientName, ClientView, Reply, Tally,
 pub use challenge::{ChallengeView, MOVES_MAX, MoveView};
 pub use claim::{Claim, LoggedWrite, Saved};
 pub use cluster::{
-    ClientsView, ClusterView, Condition, Endpoint, ExpectationView, InvariantView, LoadView,
-    LogLine, LossView, MessageClass, MessageView, NodeView, OperationView, WatcherView,
+    ClientsView, ClusterView, Condition, Endpoint, ExpectationView, InvariantView, LogLine,
+    LossView, MessageClass, MessageView, NodeView, WatcherView,
 };
 pub use crash_test::{
     CellId, CrashCell, CrashGrid, CrashMode, CrashOptions, CrashRow, CrashTestView, CrashVerdict,

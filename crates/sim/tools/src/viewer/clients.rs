@@ -2,16 +2,11 @@
 
 use files::report::excerpt;
 use sim::base::{ClientId, MILLISECOND_NS};
-use sim::client::{Clients, Watcher};
-use sim::engine::{Ended, Operation};
+use sim::client::Watcher;
 use sim::machine::Leased;
-use sim::scenario::Action;
-use sim::view::{ClientsView, ExternalClientView, LeaseView, LoadView, OperationView, WatcherView};
-use sim::workload::WorkloadSummary;
+use sim::view::{ClientsView, ExternalClientView, LeaseView, WatcherView};
 use sim::world::World;
 
-const PENDING_SHOWN: usize = 64;
-const ENDED_SHOWN: usize = 32;
 const WATCHERS_SHOWN: usize = 64;
 const EVENTS_SHOWN: usize = 16;
 /// The maximum number of connections shown, and of leases shown.
@@ -20,22 +15,16 @@ const SHOWN: usize = 8;
 pub(super) fn clients(world: &World) -> ClientsView {
     let clients = world.clients();
     let operations = clients.operations();
-    let mut ended: Vec<OperationView> =
-        clients.ended().rev().take(ENDED_SHOWN).map(|ended| ended_operation(ended)).collect();
-    ended.reverse();
     let mut watchers: Vec<WatcherView> =
         clients.watchers().rev().take(WATCHERS_SHOWN).map(watcher).collect();
     watchers.reverse();
     ClientsView {
-        pending: clients.all_pending().take(PENDING_SHOWN).map(operation).collect(),
-        ended,
-        in_flight: clients.all_pending().len() as u64,
         acknowledged: operations.acknowledged,
         failed: operations.failed,
         unknown: operations.unknown,
         external: external(world),
         leases: leases(world),
-        loads: loads(clients),
+        has_load: clients.workloads().next().is_some(),
         watchers,
     }
 }
@@ -48,39 +37,9 @@ fn watcher(watcher: &Watcher) -> WatcherView {
         node: watcher.node,
         connected: watcher.stream.is_some(),
         command: watcher.typed(),
-        next_revision: watcher.next_revision(),
         events: watcher.events,
         latest: watcher.latest.iter().skip(skipped).map(|event| event.print()).collect(),
         ended: watcher.ended.clone(),
-    }
-}
-
-fn loads(clients: &Clients) -> Vec<LoadView> {
-    let view = |one: WorkloadSummary| LoadView {
-        client: one.client,
-        command: Action::Load(one.load).to_string(),
-        begun: one.begun,
-    };
-    clients.workloads().map(view).collect()
-}
-
-fn operation(operation: &Operation) -> OperationView {
-    OperationView {
-        id: operation.request,
-        client: operation.client.into(),
-        node: operation.node,
-        command: operation.command.to_string(),
-        started_ns: operation.started_ns,
-        ended: None,
-        revision: None,
-    }
-}
-
-fn ended_operation(ended: &Ended) -> OperationView {
-    OperationView {
-        ended: Some((ended.at_ns, ended.outcome)),
-        revision: ended.answer.revision,
-        ..operation(&ended.operation)
     }
 }
 

@@ -140,8 +140,9 @@ fn is_drawn(step: &Step, look: &HighlightView) -> bool {
         ("ensemble", Inside::Zookeeper(zookeeper)) => !zookeeper.ensemble.is_empty(),
         ("recovery", _) => server.summary.boots > 1,
         ("console", _) => {
-            let clients = &step.view.cluster.clients;
-            clients.ended.len() + clients.pending.len() + clients.watchers.len() > 0
+            let clients = step.world.clients();
+            let watchers = step.view.cluster.clients.watchers.len();
+            clients.ended().count() + clients.all_pending().len() + watchers > 0
         }
         _ => false,
     }

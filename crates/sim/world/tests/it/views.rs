@@ -34,7 +34,8 @@ fn settled() -> World {
 
 #[test]
 fn the_stage_shows_one_leader_that_all_follow() {
-    let view = cluster_view(&settled());
+    let world = settled();
+    let view = cluster_view(&world);
     let leader = view.leader.expect("somebody leads");
     for node in &view.nodes {
         let leads = node.node == leader;
@@ -45,7 +46,7 @@ fn the_stage_shows_one_leader_that_all_follow() {
         assert!(node.next_tick_ns > view.now_ns && node.election.timeout >= 10, "{node:?}");
     }
     assert_eq!(view.groups, [[Node(1), Node(2), Node(3)]]);
-    assert_eq!((view.clients.acknowledged, view.clients.in_flight), (5, 0));
+    assert_eq!((view.clients.acknowledged, world.clients().all_pending().len()), (5, 0));
     assert!(
         view.log.iter().any(|line| line.text.starts_with("is elected leader")),
         "{:?}",

@@ -44,7 +44,7 @@ impl Situation {
                 .iter()
                 .find(|one| Part::of(one) == Part::Leader)
                 .map_or(Situation::NoLeader, |one| Situation::Elected(one.node)),
-            Some(_) if !scene.clients.loads.is_empty() => Situation::Loaded,
+            Some(_) if scene.clients.has_load => Situation::Loaded,
             Some(leader) if scene.nodes.len() == 1 => Situation::Alone(leader),
             Some(leader) => {
                 scene.action.remedies.first().map_or(Situation::Led(leader), |(down, _)| {

@@ -164,7 +164,7 @@ impl ViewModel {
     pub(crate) fn take_turns(&mut self, before: &ViewModel) {
         let is_busy = self.playback.playing
             && !self.playback.is_auto
-            && !self.clients.loads.is_empty()
+            && self.clients.has_load
             && self.event > before.event + BUSY_EVENTS
             && self.nodes.len() == before.nodes.len();
         self.has_old_panel = is_busy && !before.has_old_panel;
@@ -367,8 +367,7 @@ mod tests {
             let mut frame = picture(number, number);
             frame.playback = Playback { playing: number < 5, is_auto: false, ..frame.playback };
             frame.view.cluster.event = number * 100;
-            frame.view.cluster.clients.loads =
-                vec![sim_view::LoadView { client: 1, command: String::new(), begun: 0 }];
+            frame.view.cluster.clients.has_load = true;
             frame.view.logs = vec![LogView { committed: number, ..LogView::default() }];
             let mut next = ViewModel::after(Some(&shown), frame);
             next.take_turns(&shown);

@@ -51,11 +51,7 @@ impl Props {
             faults: scene.nodes.iter().map(|view| fault(scene, view.node)).collect(),
             leader: scene.leader,
             selected: page.looked_at().map(|view| view.node),
-            writes: if scene.clients.loads.is_empty() {
-                scene.writes.clone()
-            } else {
-                Rc::default()
-            },
+            writes: if scene.clients.has_load { Rc::default() } else { scene.writes.clone() },
         })
     }
 

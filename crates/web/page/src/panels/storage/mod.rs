@@ -96,7 +96,7 @@ impl Props {
             view: page.depth()?.storage.clone()?,
             node: server.node,
             part: Part::of(server),
-            commit: scene.clients.loads.is_empty().then_some(server.commit),
+            commit: (!scene.clients.has_load).then_some(server.commit),
             writes: scene.writes.clone(),
             palette: scene.annotations.palette.clone(),
             setting: match (layout, &scene.crash_test) {
@@ -107,7 +107,7 @@ impl Props {
             has_stages: page.view().is_some(),
             places: places(page, server.node),
             pinned: page.inspected.entry.filter(|_| *layout == Layout::Story),
-            is_loaded: !scene.clients.loads.is_empty(),
+            is_loaded: scene.clients.has_load,
             is_armed: scene.annotations.armed.contains(&server.node),
             is_saved: scene.crash_test.is_none()
                 && matches!(page.storage, Some(StorageStatus::Persistent { .. })),
