@@ -97,12 +97,8 @@ pub struct NodeView {
     pub revision: i64,
     /// The election timer, which contact with a leader resets.
     pub election: Timer,
-    /// The heartbeat timer of a leader.
-    pub heartbeat: Timer,
     /// The time of the next tick, or 0 if the server is not running.
     pub next_tick_ns: u64,
-    /// The number of pending fsyncs.
-    pub syncs: u32,
     /// The number of startups.
     pub boots: u32,
 }
@@ -180,8 +176,6 @@ pub struct MessageView {
     pub source: String,
     /// The message type, such as `MsgApp`, or the client's verb.
     pub kind: String,
-    /// Raft term; 0 for clients.
-    pub term: u64,
     /// A short summary of the content.
     pub label: Phrase,
     /// A letter and a caption to draw, if the class is not specific enough.
@@ -268,8 +262,6 @@ pub struct LogLine {
 /// An `expect` and its result.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ExpectationView {
-    /// The scenario line number, from 1, or 0 for a console command.
-    pub line: u32,
     /// The workload, as a scenario command.
     pub text: String,
     /// Whether it passed, or `None` while it is pending.

@@ -81,8 +81,6 @@ pub struct EntryView {
     pub kind: Phrase,
     /// A summary of the entry's effect.
     pub summary: Phrase,
-    /// What its tile shows.
-    pub content: crate::Content,
     /// The data length in bytes.
     pub bytes: u64,
     /// The entry's progress on this server.

@@ -27,6 +27,4 @@ pub struct ServerStatus {
     pub revision: i64,
     /// The election timer, which contact with a leader resets.
     pub election: Timer,
-    /// The heartbeat timer.
-    pub heartbeat: Timer,
 }

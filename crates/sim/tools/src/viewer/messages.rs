@@ -26,7 +26,7 @@ pub(super) fn messages(world: &World) -> Vec<MessageView> {
         is_first && world.machine(flight.to).is_up()
     };
     let flights = world.network().flights().filter(is_shown).map(|(id, flight)| {
-        let (class, (kind, term, label)) = (class_of(&flight.message), flight.message.describe());
+        let (class, (kind, _, label)) = (class_of(&flight.message), flight.message.describe());
         MessageView {
             id,
             from: Endpoint::Node(flight.from),
@@ -35,7 +35,6 @@ pub(super) fn messages(world: &World) -> Vec<MessageView> {
             is_response: flight.message.is_response(),
             source: flight.message.source().to_owned(),
             kind,
-            term,
             label,
             sign: flight.message.sign(),
             sent_ns: flight.sent_ns,
@@ -95,7 +94,6 @@ fn travelling(clients: &Clients, operation: &Operation) -> Option<MessageView> {
         is_response: class == MessageClass::Reply,
         source: String::new(),
         kind: operation.command.verb().to_owned(),
-        term: 0,
         label: operation.command.to_string().into(),
         sign: None,
         sent_ns,

@@ -247,9 +247,7 @@ fn node(world: &World, node: Node) -> NodeView {
         applied: status.applied,
         revision: status.revision,
         election: status.election,
-        heartbeat: status.heartbeat,
         next_tick_ns: machine.next_tick_ns(),
-        syncs: machine.syncs(),
         boots: machine.boots(),
     };
     (Views::of(world.spec()).refine_summary)(world.spec(), world.now_ns(), machine, &mut view);
@@ -258,7 +256,6 @@ fn node(world: &World, node: Node) -> NodeView {
 
 fn expectation(judgement: &Judgement) -> ExpectationView {
     ExpectationView {
-        line: judgement.line,
         text: judgement.expectation.to_string(),
         ok: judgement.ok,
         detail: judgement.detail.clone(),

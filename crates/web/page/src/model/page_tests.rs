@@ -25,9 +25,7 @@ fn server(number: u32, role: Role) -> NodeView {
         applied: 1,
         revision: 1,
         election: Timer::default(),
-        heartbeat: Timer::default(),
         next_tick_ns: 0,
-        syncs: 0,
         boots: 1,
     }
 }

@@ -353,7 +353,6 @@ impl Process for Server {
             applied: log.applied,
             revision: view.store().map_or(0, Store::revision),
             election: timer(view.election()),
-            heartbeat: Timer::default(),
         }
     }
 

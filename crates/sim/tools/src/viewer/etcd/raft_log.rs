@@ -176,7 +176,6 @@ fn entry(view: View<'_>, index: u64) -> Option<EntryView> {
         term: entry.term,
         kind: say!("{}: {}", name, kind),
         summary,
-        content: content(&entry),
         bytes: entry.payload_size(),
         state,
     })

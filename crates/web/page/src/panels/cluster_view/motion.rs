@@ -337,7 +337,6 @@ mod tests {
             class: MessageClass::Append,
             is_response: false,
             kind: "MsgApp".into(),
-            term: 1,
             label: "".into(),
             sign: None,
             sent_ns,
