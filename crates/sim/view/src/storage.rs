@@ -28,8 +28,6 @@ pub struct StorageView {
     pub transfer: Option<Transfer>,
     /// What has changed within the last half second.
     pub changes: Vec<StorageChange>,
-    /// The stages of the last startup that can be shown. Empty if the server started without data.
-    pub stages: Vec<Stage>,
     /// The stage that this view shows, or `None` for the current state.
     pub stage: Option<Stage>,
 }
@@ -46,7 +44,6 @@ impl StorageView {
             fsyncs: Vec::new(),
             transfer: None,
             changes: Vec::new(),
-            stages: Vec::new(),
             stage: None,
         }
     }

@@ -51,7 +51,6 @@ impl Cache {
         let mut view = stage.unwrap_or_else(|| current(caches, world, &subject, writes.last()));
         name_members(&mut view, world);
         view.fsyncs = fsyncs(world);
-        view.stages = stages(world, world.machine(node)).to_vec();
         if subject.server.is_none() || view.stage == Some(Stage::Load) {
             self.show_power_cut(world, world.machine(node), &mut view.wal);
         }

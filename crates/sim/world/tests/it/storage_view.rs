@@ -90,7 +90,8 @@ fn storage_shows_a_torn_record_and_the_stages_of_the_recovery() {
         (row(down.wal.damaged.as_slice()), down.wal.damaged.unwrap().state),
         ("pet=fox".into(), TileState::Torn)
     );
-    assert_eq!(down.stages, []);
+    let (asked, _) = view(&mut viewer, timeline.shown(), Node(1), Some(Stage::Load));
+    assert_eq!(asked.stage, None, "a server that is down has no startup to show");
 
     run_to(&mut timeline, 8_000);
     let stages = [Stage::Load, Stage::Replay, Stage::Rebuild, Stage::Apply].map(|stage| {
@@ -421,9 +422,10 @@ fn storage_predicts_the_next_snapshot_also_after_a_restart() {
 #[test]
 fn storage_shows_the_stages_of_a_startup_that_is_still_running() {
     let mut world = watched(&format!("{PETS}4.5s crash n1\n5s restart n1\n"));
-    assert_eq!(storage_at(&mut world, 5_001).stages.len(), 4);
+    storage_at(&mut world, 5_001);
     assert!(world.machine(Node(1)).server().unwrap().is_booting());
     let (replay, _) = view(&mut Viewer::new(), &world, Node(1), Some(Stage::Replay));
+    assert_eq!(replay.stage, Some(Stage::Replay));
     assert_eq!(row(&replay.log.unwrap().entries), "cup=tea pet=cat pet=dog");
 }
 

@@ -56,7 +56,6 @@ fn view(caches: &mut Caches, subject: &Subject<'_>) -> StorageView {
         changes: Vec::from_iter(
             (was_torn && stage == Some(Stage::Replay)).then_some(StorageChange::TornRecordCut),
         ),
-        stages: Vec::new(),
         stage,
     };
     let disk = (shown_disk(subject), DATA_DIR);

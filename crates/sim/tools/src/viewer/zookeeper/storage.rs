@@ -60,7 +60,6 @@ fn view(caches: &mut Caches, subject: &Subject<'_>) -> StorageView {
         fsyncs: Vec::new(),
         transfer: None,
         changes: Vec::new(),
-        stages: Vec::new(),
         stage,
     };
     let opened_snapshot = caches.snapshot_file.open(subject, &view, (disk, LAYOUT.data_dir), split);
