@@ -148,12 +148,8 @@ impl Opening {
 pub struct Recovery {
     /// Servers that boot.
     pub servers: u32,
-    /// The event number of the last write batch.
-    pub event: u64,
     /// The virtual time of the last write batch, in nanoseconds.
     pub now_ns: u64,
-    /// Disk pages read.
-    pub pages: u32,
     /// A description of each damaged item: its object store, its key, and the server affected.
     pub damaged: Vec<Phrase>,
     /// Whether the recorded actions were complete; without them there is no link.

@@ -45,8 +45,6 @@ impl Playback {
 pub struct Span {
     /// The earliest reachable virtual time.
     pub first_ns: u64,
-    /// The number of the latest event.
-    pub newest: u64,
     /// The virtual time of the latest event.
     pub newest_ns: u64,
     /// The time of the scenario's `end` line, or 0.
@@ -60,8 +58,6 @@ pub struct Span {
 /// One view of the world. `View` is the simulator's plain-data view of the cluster.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Frame<View> {
-    /// Increases by one with each frame.
-    pub number: u32,
     /// The playback state.
     pub playback: Playback,
     /// The stages of the step at the displayed time.
@@ -104,7 +100,6 @@ mod tests {
     #[test]
     fn a_frame_reads_back_as_it_was_written() {
         let frame = Frame {
-            number: 7,
             playback: Playback::default(),
             action: sim_view::ActionView::default(),
             steps: None,

@@ -38,7 +38,6 @@ fn picture() -> ViewFrame {
     view.cluster.groups = vec![vec![Node(1), Node(2), Node(3)]];
     let playback = Playback { playing: true, ..Playback::default() };
     Frame {
-        number: 1,
         playback,
         action: sim_view::ActionView::default(),
         steps: None,

@@ -349,7 +349,6 @@ mod tests {
         view.cluster.now_ns = now_ns;
         view.cluster.clients.acknowledged = commit;
         Frame {
-            number: 1,
             playback: Playback::default(),
             action: sim_view::ActionView::default(),
             steps: None,

@@ -62,10 +62,7 @@ pub fn revive(stored: Stored) -> Result<Revived, ReviveError> {
     let head = Head::decode(&stored.head.world)?;
     let mut recovery = Recovery {
         servers: head.nodes(),
-        event: head.outline.event,
         now_ns: head.outline.now_ns,
-        pages: u32::try_from(stored.disks.iter().map(|disk| disk.pages.len()).sum::<usize>())
-            .unwrap_or(u32::MAX),
         damaged: stored
             .damaged_pages()
             .map(|(at, damage)| named(at.node, head.nodes(), damage))

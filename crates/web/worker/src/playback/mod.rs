@@ -137,7 +137,6 @@ impl Player {
     pub(crate) fn span(&self) -> Span {
         Span {
             first_ns: self.timeline.branch().first().now_ns(),
-            newest: self.timeline.newest().event(),
             newest_ns: self.timeline.newest().now_ns(),
             end_ns: self.end.0,
             is_passing: self.is_seeking(),

@@ -29,14 +29,12 @@ pub(super) struct Screen {
     /// A story's run without its injected bugs, while it is shown beside this one.
     pub(super) beside: Option<Box<Beside>>,
     viewer: Viewer,
-    frames: u32,
 }
 
 impl Screen {
     /// Takes over from the screen of a run that this one replaces.
     pub(super) fn follow(&mut self, old: &Screen) {
         self.selection = old.selection;
-        self.frames = old.frames;
     }
 
     pub(super) fn is_beside_behind(&self, clock: Time) -> bool {
@@ -69,7 +67,6 @@ impl Run {
 
     /// Builds and encodes a frame.
     pub fn frame(&mut self, stalled: bool) -> Vec<u8> {
-        self.screen.frames = self.screen.frames.wrapping_add(1);
         self.follow_step();
         let mut view = self.staged_view();
         self.show_crashed(&mut view);
@@ -101,7 +98,6 @@ impl Run {
         }
         view.over_time = self.over_time_view();
         let frame = Frame {
-            number: self.screen.frames,
             playback: self.playback(stalled),
             action: self.action_view(),
             steps: self.has_list().then(|| self.steps_view()),
