@@ -11,7 +11,7 @@ import { chromium } from "playwright-core";
 const CHROMIUM = fileURLToPath(new URL("chromium.sh", import.meta.url));
 /** The CLI that the web app is compared with. */
 export const CLI = process.env.QUORARIUM ?? "target/debug/quorarium";
-export const FLAGS = [
+const FLAGS = [
   "--no-sandbox",
   "--disable-gpu",
   "--disable-quic",
