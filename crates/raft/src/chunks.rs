@@ -29,8 +29,6 @@ pub(crate) struct Chunks {
     last: Chunk,
     skipped: usize,
     len: usize,
-    /// The size of all payloads.
-    bytes: u64,
 }
 
 /// Invariant: run start positions increase from zero and are less than the number of payloads.
@@ -38,6 +36,8 @@ pub(crate) struct Chunks {
 struct Chunk {
     payloads: Payloads,
     runs: SmallVec<Run, 1>,
+    /// The size of the payloads of all earlier chunks, also of dropped ones. Appends and drops then need no counter.
+    bytes_before: u64,
 }
 
 /// Consecutive entries with the same term and type. A run extends from `start` to the start of the next run.
@@ -51,6 +51,11 @@ struct Run {
 impl Chunk {
     fn len(&self) -> usize {
         self.payloads.len()
+    }
+
+    /// Returns the size of all payloads before position `at`, including those of earlier chunks.
+    fn offset(&self, at: usize) -> u64 {
+        self.bytes_before + self.payloads.bytes_before(at)
     }
 
     fn push(&mut self, entry: Entry) {
@@ -104,13 +109,10 @@ impl Chunks {
         self.len == 0
     }
 
-    pub(crate) fn bytes(&self) -> u64 {
-        self.bytes
-    }
-
-    /// Returns the size of the payloads in `range`, which must exist.
-    pub(crate) fn bytes_in(&self, range: Range<usize>) -> u64 {
-        self.rows(range).map(|(_, payloads, places)| payloads.bytes_in(places)).sum()
+    /// Returns the size of the payloads from `position` on. The position must be at most the length.
+    pub(crate) fn bytes_from(&self, position: usize) -> u64 {
+        let at = self.skipped + position;
+        self.last.offset(self.last.len()) - self.chunk(at / CHUNK).offset(at % CHUNK)
     }
 
     pub(crate) fn clear(&mut self) {
@@ -183,7 +185,6 @@ impl Chunks {
     #[inline]
     pub(crate) fn push(&mut self, entry: Entry) {
         self.len += 1;
-        self.bytes += entry.data.len() as u64;
         self.last.push(entry);
         if self.last.len() == CHUNK {
             self.close_last();
@@ -192,7 +193,6 @@ impl Chunks {
 
     pub(crate) fn extend(&mut self, mut entries: &[Entry]) {
         self.len += entries.len();
-        self.bytes += entries.iter().map(|entry| entry.data.len() as u64).sum::<u64>();
         while self.last.len() + entries.len() >= CHUNK {
             let (now, later) = entries.split_at(CHUNK - self.last.len());
             self.last.extend(now);
@@ -206,7 +206,9 @@ impl Chunks {
     fn close_last(&mut self) {
         // Preallocate: a log that filled one chunk is likely to fill the next.
         let payloads = self.last.payloads.with_room_like(CHUNK);
-        let mut full = replace(&mut self.last, Chunk { payloads, ..Chunk::default() });
+        let bytes_before = self.last.offset(CHUNK);
+        let next = Chunk { payloads, bytes_before, ..Chunk::default() };
+        let mut full = replace(&mut self.last, next);
         full.payloads.close();
         self.full.push_back(Arc::new(full));
     }
@@ -220,7 +222,6 @@ impl Chunks {
         if len == 0 {
             return self.clear();
         }
-        self.bytes -= self.bytes_in(len..self.len);
         let end = self.skipped + len;
         if end / CHUNK < self.full.len() {
             self.full.truncate(end / CHUNK + 1);
@@ -237,15 +238,11 @@ impl Chunks {
             return self.clear();
         }
         self.len -= count;
-        let mut start = self.skipped;
         self.skipped += count;
         while self.skipped >= CHUNK {
-            let dropped = self.full.pop_front().expect("entries remain after this chunk");
-            self.bytes -= dropped.payloads.bytes_in(start..CHUNK);
+            self.full.pop_front();
             self.skipped -= CHUNK;
-            start = 0;
         }
-        self.bytes -= self.chunk(0).payloads.bytes_in(start..self.skipped);
     }
 }
 
@@ -276,8 +273,12 @@ mod tests {
             number
         };
         let all = chunks.fitting(0..chunks.len(), 1000, u64::MAX);
-        let bytes: u64 = all.iter().map(|entry| entry.data.len() as u64).sum();
-        assert_eq!([chunks.bytes(), chunks.bytes_in(0..chunks.len())], [bytes; 2], "the size");
+        let mut bytes: u64 = all.iter().map(|entry| entry.data.len() as u64).sum();
+        for (position, entry) in all.iter().enumerate() {
+            assert_eq!(chunks.bytes_from(position), bytes, "the size from position {position}");
+            bytes -= entry.data.len() as u64;
+        }
+        assert_eq!(chunks.bytes_from(chunks.len()), 0, "the size behind the end");
         all.into_iter().enumerate().map(read).collect()
     }
 

@@ -45,7 +45,7 @@ impl MemoryStorage {
         self.sentinel
     }
 
-    /// Returns the size of the data of all entries after `index`. It takes constant time for the whole log.
+    /// Returns the size of the data of all entries after `index`. It takes constant time.
     ///
     /// ```
     /// use raft::{Entry, MemoryStorage};
@@ -58,10 +58,8 @@ impl MemoryStorage {
     /// # Ok::<(), raft::StorageError>(())
     /// ```
     pub fn bytes_after(&self, index: u64) -> u64 {
-        match index.min(self.last()).saturating_sub(self.sentinel.index) {
-            0 => self.entries.bytes(),
-            skipped => self.entries.bytes_in(position(skipped)..self.entries.len()),
-        }
+        let skipped = index.min(self.last()).saturating_sub(self.sentinel.index);
+        self.entries.bytes_from(position(skipped))
     }
 
     /// Returns the most recently saved hard state.

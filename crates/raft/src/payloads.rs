@@ -21,8 +21,8 @@ pub(crate) enum Payloads {
     Copied { bytes: Vec<u8>, ends: Vec<u32> },
     /// Like `Copied`, but closed for appending, so that the buffer can be shared.
     Packed { bytes: Bytes, ends: Vec<u32> },
-    /// One handle per payload.
-    Apart(Vec<Bytes>),
+    /// One handle per payload, with the size of all payloads up to and including it.
+    Apart(Vec<(Bytes, u64)>),
 }
 
 impl Default for Payloads {
@@ -55,7 +55,7 @@ impl Payloads {
             Self::Packed { bytes, ends } => {
                 places.for_each(|at| take(bytes.slice(place(ends, at))));
             }
-            Self::Apart(all) => all[places].iter().for_each(|payload| take(payload.clone())),
+            Self::Apart(all) => all[places].iter().for_each(|(payload, _)| take(payload.clone())),
         }
     }
 
@@ -64,26 +64,25 @@ impl Payloads {
     pub(crate) fn size(&self, at: usize) -> usize {
         match self {
             Self::Copied { ends, .. } | Self::Packed { ends, .. } => place(ends, at).len(),
-            Self::Apart(all) => all[at].len(),
+            Self::Apart(all) => all[at].0.len(),
         }
     }
 
-    /// Returns the size in bytes of the payloads in `places`.
+    /// Returns the size in bytes of the payloads before position `at`.
     #[inline]
-    pub(crate) fn bytes_in(&self, places: Range<usize>) -> u64 {
+    pub(crate) fn bytes_before(&self, at: usize) -> u64 {
         match self {
             Self::Copied { ends, .. } | Self::Packed { ends, .. } => {
-                let start = |at: usize| at.checked_sub(1).map_or(0, |before| ends[before]);
-                u64::from(start(places.end) - start(places.start))
+                ends[..at].last().map_or(0, |end| u64::from(*end))
             }
-            Self::Apart(all) => all[places].iter().map(|payload| payload.len() as u64).sum(),
+            Self::Apart(all) => end_of(&all[..at]),
         }
     }
 
     #[inline]
     pub(crate) fn push(&mut self, payload: Bytes) {
         if payload.len() > SMALL || !self.copies(&payload) {
-            self.apart().push(payload);
+            push_handle(self.apart(), payload);
         }
     }
 
@@ -93,10 +92,15 @@ impl Payloads {
         while !matches!(self, Self::Apart(_)) {
             let Some(payload) = payloads.next() else { return };
             if !is_cheaply_copied(payload) || !self.copies(payload) {
-                self.apart().push(payload.clone());
+                push_handle(self.apart(), payload.clone());
             }
         }
-        self.apart().extend(payloads.cloned());
+        let all = self.apart();
+        let mut end = end_of(all);
+        all.extend(payloads.map(|payload| {
+            end += payload.len() as u64;
+            (payload.clone(), end)
+        }));
     }
 
     /// Copies the payload into the buffer if the sequence is still `Copied`. Returns whether it did so.
@@ -110,7 +114,7 @@ impl Payloads {
 
     /// Switches to one handle per payload and returns the handles.
     #[inline]
-    fn apart(&mut self) -> &mut Vec<Bytes> {
+    fn apart(&mut self) -> &mut Vec<(Bytes, u64)> {
         if !matches!(self, Self::Apart(_)) {
             self.take_apart();
         }
@@ -123,7 +127,7 @@ impl Payloads {
         let room = if let Self::Copied { ends, .. } = self { ends.capacity() } else { 0 };
         self.close();
         let mut all = Vec::with_capacity(room);
-        self.for_each(0..self.len(), |payload| all.push(payload));
+        self.for_each(0..self.len(), |payload| push_handle(&mut all, payload));
         *self = Self::Apart(all);
     }
 
@@ -151,6 +155,17 @@ impl Payloads {
     }
 }
 
+#[inline]
+fn push_handle(all: &mut Vec<(Bytes, u64)>, payload: Bytes) {
+    let end = end_of(all) + payload.len() as u64;
+    all.push((payload, end));
+}
+
+#[inline]
+fn end_of(all: &[(Bytes, u64)]) -> u64 {
+    all.last().map_or(0, |(_, end)| *end)
+}
+
 /// Whether copying a borrowed payload is cheaper than cloning its handle.
 #[inline]
 fn is_cheaply_copied(payload: &Bytes) -> bool {
@@ -171,15 +186,9 @@ mod tests {
         let mut all = Vec::new();
         payloads.for_each(0..payloads.len(), |payload| all.push(payload));
         let sizes: Vec<_> = (0..payloads.len()).map(|at| payloads.size(at)).collect();
-        for start in 0..=sizes.len() {
-            for end in start..=sizes.len() {
-                let sum: usize = sizes[start..end].iter().sum();
-                assert_eq!(
-                    payloads.bytes_in(start..end),
-                    sum as u64,
-                    "{start}..{end} of {sizes:?}"
-                );
-            }
+        for at in 0..=sizes.len() {
+            let sum: usize = sizes[..at].iter().sum();
+            assert_eq!(payloads.bytes_before(at), sum as u64, "before {at} of {sizes:?}");
         }
         assert!(all.iter().map(Bytes::len).eq(sizes), "each has its size");
         all
