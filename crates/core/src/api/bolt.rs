@@ -29,13 +29,40 @@ pub struct Bolt {
 
 impl Bolt {
     /// Opens the file and checks its pages, or creates it and its directory. The names `PATH.tmp.NUMBER` are reserved.
+    /// A file with a damaged meta page needs [`Bolt::repair`].
     pub fn open(disk: &mut Disk, path: &str) -> Result<Bolt, Error> {
         let (writer, db) = Writer::open(disk, path, |disk| {
-            prepare(disk, path)?;
-            let db = Db::open(&disk.device, disk.device.open(path)?, options());
-            db.map_err(|error| Error::of_bolt(path, error))
+            let db = load(disk, path)?;
+            check_meta_pages(&db, path).map(|()| db)
         })?;
         Ok(Bolt { db, writer })
+    }
+
+    /// Replaces a damaged meta page in the file of a `Bolt` or a [`Store`](crate::Store), and returns the damage, if any.
+    /// If that page was the newer one, the last commit is lost. The file does not show which one it was.
+    ///
+    /// ```
+    /// use quorarium_core::{Bolt, Disk, Error, Store};
+    ///
+    /// let mut disk = Disk::new();
+    /// Store::open(&mut disk, "/db")?.put(&mut disk, "greeting", "hello")?;
+    /// disk.write("/db", 20, b"damage")?;
+    /// assert!(matches!(Store::open(&mut disk, "/db"), Err(Error::Damaged(_))));
+    ///
+    /// assert!(Bolt::repair(&mut disk, "/db")?.is_some());
+    /// Store::open(&mut disk, "/db")?;
+    /// # Ok::<(), Error>(())
+    /// ```
+    pub fn repair(disk: &mut Disk, path: &str) -> Result<Option<String>, Error> {
+        let (_, damage) = Writer::open(disk, path, |disk| {
+            let mut db = load(disk, path)?;
+            let Err(damage) = check_meta_pages(&db, path) else { return Ok(None) };
+            // A commit overwrites the meta page that is not in use.
+            let committed = db.commit_and_wait(db.begin(), &mut disk.device);
+            committed.map_err(|error| Error::of_bolt(path, error))?;
+            Ok(Some(damage.to_string()))
+        })?;
+        Ok(damage)
     }
 
     /// Returns the value of a key.
@@ -84,6 +111,21 @@ impl Bolt {
     fn bucket(&self, name: &str) -> Option<bolt::Bucket<'_>> {
         bolt::sound(self.db.file().root().bucket(name.as_bytes()))
     }
+}
+
+fn load(disk: &mut Disk, path: &str) -> Result<Db, Error> {
+    prepare(disk, path)?;
+    let db = Db::open(&disk.device, disk.device.open(path)?, options());
+    db.map_err(|error| Error::of_bolt(path, error))
+}
+
+/// bbolt falls back to the other meta page, which can undo an acknowledged commit. A crash cannot be the cause, because
+/// a meta page fits into one sector.
+pub(super) fn check_meta_pages(db: &Db, path: &str) -> Result<(), Error> {
+    db.file().meta_faults().next().map_or(Ok(()), |(page, fault)| {
+        let detail = format!("meta page {page}: {fault}, so the last commit may be lost");
+        Err(Error::damaged(path, detail))
+    })
 }
 
 /// A file ends with its last page. etcd's steps of 16 MiB save fsyncs, which cost nothing here.

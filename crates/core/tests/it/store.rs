@@ -203,6 +203,31 @@ fn store_with_a_flipped_bit_is_damaged_or_usable() -> Result<(), Error> {
 }
 
 #[test]
+fn damaged_meta_page_is_an_error_until_it_is_repaired() -> Result<(), Error> {
+    let mut disk = Disk::new();
+    let mut store = Store::open(&mut disk, PATH)?;
+    store.put(&mut disk, "a", "1")?;
+    let last = store.put(&mut disk, "a", "2")?;
+    assert_eq!(Bolt::repair(&mut disk, PATH)?, None);
+    let mut revisions = Vec::new();
+    for page in [0, 4096] {
+        // The magic number, the root page and the checksum.
+        for field in [16, 32, 72] {
+            let disk = &mut super::flipped(&disk, PATH, page + field);
+            let damaged = disk.read(PATH)?;
+            assert!(matches!(Store::open(disk, PATH), Err(Error::Damaged(_))), "{page} {field}");
+            assert!(matches!(Bolt::open(disk, PATH), Err(Error::Damaged(_))), "{page} {field}");
+            assert_eq!(disk.read(PATH)?, damaged);
+            assert!(Bolt::repair(disk, PATH)?.is_some());
+            revisions.push(Store::open(disk, PATH)?.revision());
+        }
+    }
+    revisions.sort_unstable();
+    assert_eq!(revisions, [[last - 1; 3], [last; 3]].concat());
+    Ok(())
+}
+
+#[test]
 fn bolt_forgets_a_write_that_fails_at_any_operation() -> Result<(), Error> {
     for operations in 0.. {
         let mut disk = Disk::new();

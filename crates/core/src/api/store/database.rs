@@ -68,6 +68,7 @@ impl Database {
         let file = disk.device.open(path)?;
         let db = Db::open_and_visit(&disk.device, file, crate::api::bolt::options(), visitor);
         let db = db.map_err(|error| Error::of_bolt(path, error))?;
+        crate::api::bolt::check_meta_pages(&db, path)?;
         check_bucket_names(&db).map_err(|detail| Error::damaged(path, detail))?;
         let meta = MetaValues::read(&|name| meta_value(&db, name));
         let meta = meta.and_then(|meta| read.map(|()| meta));

@@ -54,7 +54,8 @@ pub struct Store {
 
 impl Store {
     /// Opens the file and adds etcd's buckets to it, or creates it and its directory. Finishes a compaction that a crash has
-    /// interrupted, as far as the disk has room. The names `PATH.tmp.NUMBER` are reserved.
+    /// interrupted, as far as the disk has room. The names `PATH.tmp.NUMBER` are reserved. A file with a damaged meta page
+    /// needs [`Bolt::repair`](crate::Bolt::repair).
     pub fn open(disk: &mut Disk, path: &str) -> Result<Store, Error> {
         Writer::open(disk, path, |disk| recover(disk, path)).map(Store::of)
     }
