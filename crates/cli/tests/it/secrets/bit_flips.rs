@@ -94,6 +94,14 @@ fn flipped_bits_that_turn_a_damaged_secret_into_a_key_reveal_nothing() {
 }
 
 #[test]
+fn the_differing_byte_of_a_secret_is_masked() {
+    let sample = Sample::etcd("3.6.14");
+    let report = reports(sample.overwritten(DB, sample::SECRET.as_bytes(), 3, b"?"));
+    assert!(report.contains("is (hidden), expected (hidden)"), "{report}");
+    assert!(!report.contains("expected 0x"), "{report}");
+}
+
+#[test]
 fn flipped_bits_in_a_secret_reveal_nothing_in_its_masked_form_or_its_changes() {
     let markers = super::of_scenarios();
     let decoded = |value: Vec<u8>| {

@@ -11,7 +11,7 @@ use super::compaction::Compaction;
 use super::mapped::Pair;
 use super::pages::Contents;
 use crate::State;
-use crate::read::masking::key_of_row;
+use crate::read::masking::{HIDDEN, key_of_row, may_be_secret};
 use crate::read::rows::{excerpt, number_excerpt};
 use crate::state::divergence::{Divergence, RowMatch};
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision};
@@ -145,8 +145,12 @@ pub(super) fn differs(
     let behind = alike(pair.value.iter().rev(), expected.iter().rev());
     let length = pair.value.len().saturating_sub(same + behind).max(1);
     let at = pair.value_offset + same as u64;
-    let byte = |bytes: &Bytes| {
-        bytes.get(same).map_or_else(|| say!("byte" => "nothing"), |b| format!("0x{b:02x}").into())
+    // The replay's row is intact, and has both the key and the value.
+    let is_secret = may_be_secret(expected, expected);
+    let byte = |bytes: &Bytes| match bytes.get(same) {
+        None => say!("byte" => "nothing"),
+        Some(_) if is_secret => HIDDEN.to_owned().into(),
+        Some(byte) => format!("0x{byte:02x}").into(),
     };
     let detail = say!(
         "differs from the WAL: byte {at} is {}, expected {}. etcd cannot detect this, because pages have no checksum",
