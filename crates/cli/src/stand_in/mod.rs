@@ -75,13 +75,16 @@ pub(crate) fn run(arguments: &[OsString]) -> ExitCode {
             ExitCode::from(2)
         }
         Err(error @ (FlagError::Invalid(_) | FlagError::Conflict(_))) => {
-            let message = error.to_string();
-            variables::record_error(&message);
-            // A harness may hide the configured log, so an error always goes to standard error.
-            Log::default().write(Level::Fatal, &message, &[]);
+            report_fatal(&error.to_string());
             ExitCode::FAILURE
         }
     }
+}
+
+/// A harness may hide the configured log, so the error goes to standard error.
+fn report_fatal(message: &str) {
+    variables::record_error(message);
+    Log::default().write(Level::Fatal, message, &[]);
 }
 
 fn print(text: &str) -> Result<(), String> {

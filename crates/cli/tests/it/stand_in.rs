@@ -151,6 +151,10 @@ impl Etcd {
 
     pub(crate) fn stop(&mut self, signal: Signal) -> ExitStatus {
         kill_process(Pid::from_child(&self.process), signal).unwrap();
+        self.wait()
+    }
+
+    pub(crate) fn wait(&mut self) -> ExitStatus {
         while self.read_line() {}
         self.process.wait().unwrap()
     }

@@ -244,6 +244,11 @@ impl DataDir {
         v2_keys::keys(self).iter().cloned().collect()
     }
 
+    /// Whether a change of a v2 key is only in the WAL. A simulated server does not apply it.
+    pub fn has_logged_v2_writes(&self) -> bool {
+        v2_keys::has_logged_writes(self)
+    }
+
     /// A summary of the whole directory.
     pub fn inspect(&self) -> Inspection {
         inspect::inspect(self)

@@ -102,10 +102,11 @@ impl HostDirectory {
                 "with several servers, a snapshot replaces the directory's WAL, and its member gets the peer URLs of \
                  the flags",
             );
-        } else if has_v2_keys {
-            warn(
-                "the directory has v2 keys; the next snapshot drops the v2 writes that are only in the WAL",
-            );
+        } else if directory.has_logged_v2_writes() {
+            return Err(fails(
+                &"the WAL has writes to v2 keys, which the next snapshot would drop. Let real etcd take a \
+                  snapshot first, or use a copy from `quorarium export`, which omits those writes",
+            ));
         }
         Ok(Some(Stored { disk, versions: inspection.versions }))
     }
@@ -173,6 +174,15 @@ impl DataKeeper for Keeper {
         tail.append(segment, term, entries).map_err(|error| failure(path, &error))?;
         self.tail = Some(tail);
         Ok(())
+    }
+
+    fn fail(&mut self, error: &str) {
+        // Some harnesses delete the directory while the server runs, and real etcd does not notice that.
+        if self.directory.member.is_in_place() {
+            super::report_fatal(error);
+            std::process::exit(1);
+        }
+        warn(format_args!("{error}; the data directory was deleted or replaced"));
     }
 }
 

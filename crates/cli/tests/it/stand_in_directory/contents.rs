@@ -195,3 +195,27 @@ fn a_failed_start_changes_nothing() {
     fs::remove_dir_all(folder.join("data/member")).unwrap();
     assert_refused(&folder, &url, "cannot listen on");
 }
+
+#[reference::test]
+fn v2_keys_are_kept_if_a_snapshot_has_them_and_refused_if_only_the_wal_has() {
+    let Some(reports) = reference::data("reports2") else { return };
+    let unpacked = |name| {
+        let folder = folder(name);
+        let archive =
+            fs::File::open(reports.join("keys-of-api2-advice-in-a-circle.tar.gz")).unwrap();
+        let mut archive = tar::Archive::new(flate2::read::GzDecoder::new(archive));
+        archive.unpack(folder.join("data")).unwrap();
+        folder
+    };
+    let kept = unpacked("v2-snapshot");
+    run(&kept, "--snapshot-count 2", &["a", "b", "c", "d"]);
+    let inspection = ours(&["inspect", kept.join("data").to_str().unwrap(), "--json"]);
+    assert_eq!(inspection["v2_keys"][0], "/app/color");
+
+    let logged = unpacked("v2-wal");
+    for index in ["6", "c"] {
+        let name = format!("data/member/snap/0000000000000002-000000000000000{index}.snap");
+        fs::remove_file(logged.join(name)).unwrap();
+    }
+    assert_refused(&logged, "", "the WAL has writes to v2 keys");
+}

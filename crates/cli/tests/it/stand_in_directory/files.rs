@@ -193,13 +193,7 @@ fn full_disk_leaves_the_earlier_data_at_startup_and_at_the_stop() {
 
         let mut etcd = Etcd::start(&folder, FLAGS);
         etcd.limit_file_size(kib.into());
-        etcd.put(&"x".repeat(20_000));
         assert_eq!(etcd.stop(Signal::TERM).code(), Some(1), "{kib} KiB");
-        assert!(
-            etcd.logged("--data-dir", "msg").ends_with("kept only by a clean stop"),
-            "{:?}",
-            etcd.log
-        );
         assert!(
             etcd.log.last().unwrap()["msg"].as_str().unwrap().ends_with("keeps its earlier data")
         );
@@ -207,4 +201,22 @@ fn full_disk_leaves_the_earlier_data_at_startup_and_at_the_stop() {
         assert_verified(&folder);
     }
     assert_eq!(keys(&folder), [stored]);
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn write_that_does_not_fit_on_the_disk_is_not_acknowledged() {
+    use base64::prelude::{BASE64_STANDARD, Engine as _};
+
+    let folder = with_data("full-append", "");
+    let mut etcd = Etcd::start(&folder, FLAGS);
+    etcd.put("b");
+    etcd.limit_file_size(16);
+    let stream = std::net::TcpStream::connect(etcd.address()).unwrap();
+    let put = serde_json::json!({ "key": BASE64_STANDARD.encode("x".repeat(20_000)) });
+    assert_eq!(crate::stand_in::try_post(stream, "kv/put", &put), None);
+    assert_eq!(etcd.wait().code(), Some(1), "{:?}", etcd.log);
+    assert_eq!(etcd.logged("--data-dir", "level"), "fatal");
+    assert_verified(&folder);
+    assert_eq!(keys(&folder), ["a", "b"]);
 }

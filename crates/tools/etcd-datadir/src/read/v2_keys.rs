@@ -2,9 +2,9 @@
 
 use ordered::SharedSet;
 
-use super::members;
 use super::request::v2_request;
 use super::wal::log_outline;
+use super::{members, snap};
 use crate::DataDir;
 use etcd::membership::Cluster;
 use etcd::v2store::{KEYS_PREFIX, Node};
@@ -33,6 +33,17 @@ pub(crate) fn keys(directory: &DataDir) -> SharedSet<String> {
         }
     }
     keys
+}
+
+/// Whether the WAL writes or deletes a v2 key after the newest snapshot.
+pub(crate) fn has_logged_writes(directory: &DataDir) -> bool {
+    let newest = snap::files(directory).rev().find_map(|file| snap::read(file).ok());
+    let covered = newest.map_or(0, |snapshot| snapshot.metadata.index);
+    let log = log_outline(directory);
+    log.iter().filter(|entry| entry.index > covered).filter_map(v2_request).any(|request| {
+        request.path.starts_with(KEYS_PREFIX.as_bytes())
+            && matches!(&request.method[..], b"PUT" | b"POST" | b"DELETE")
+    })
 }
 
 /// Adds the keys at and below a node.

@@ -22,7 +22,6 @@ use sim::scenario::{Node, SECOND_NS};
 
 use super::data_dir::{settled_leader, stopped_disk};
 use super::server_state::etcd_view;
-use crate::terminal::warn;
 
 /// The growth of the WAL at which a new base is due. Real etcd keeps about as much.
 const APPENDED_BYTES_MAX: usize = 256 << 20;
@@ -36,6 +35,10 @@ pub trait DataKeeper: Send {
 
     /// Appends the data of committed entries to the WAL, and raises the member's term to at least `term`.
     fn append(&mut self, term: u64, entries: &[Bytes]) -> Result<(), String>;
+
+    /// Handles a failed write. It must end the process, unless nobody can read the directory any more: if it returns,
+    /// the servers acknowledge writes that the directory does not have.
+    fn fail(&mut self, error: &str);
 }
 
 /// The last entry that the directory has, as the simulated servers number it.
@@ -136,7 +139,7 @@ impl Durability {
     pub(super) fn write(&mut self, world: &World) {
         self.follow(world);
         if let Err(error) = self.append().and_then(|()| self.renew_base(world)) {
-            warn(format_args!("{error}; later writes are kept only by a clean stop"));
+            self.keeper().fail(&error);
             (self.position, self.base_due_ns) = (None, None);
         }
     }
