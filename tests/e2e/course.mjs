@@ -127,7 +127,7 @@ async function unreachedStep({ page }) {
   await button(page, "Run").click();
   await says(page, "First.");
   await button(page, "Next").click();
-  await page.locator(".say [role=alert]", { hasText: "Step 2 is never reached. Line 4 waits for down n2" }).waitFor();
+  await page.locator(".say [role=alert]", { hasText: "Note 2 is never reached. Line 4 waits for down n2" }).waitFor();
   await button(page, "Back").click();
   await says(page, "First.");
 }

@@ -31,7 +31,7 @@ async function choose(page, title) {
 
 /** Waits until a step of the story is on the screen. */
 const arrived = (page, step) =>
-  page.locator(`main:has(.way [aria-current][aria-label="Step ${step}"]) .worlds[data-arrived=true]`).waitFor();
+  page.locator(`main:has(.way [aria-current][aria-label="Note ${step}"]) .worlds[data-arrived=true]`).waitFor();
 
 const says = (page, hasText) => page.locator(".say h2", { hasText }).waitFor();
 const next = (page) => page.getByRole("button", { name: "Next", exact: true }).click();

@@ -163,7 +163,7 @@ export const sharing = [
       visit(place, async (visitor) => {
         const { page } = visitor;
         await (await broken(visitor)).getByRole("button", { name: "Find a minimal reproduction" }).click();
-        const found = page.locator(".notice", { hasText: /steps left|minimal reproduction has/ });
+        const found = page.locator(".notice", { hasText: /lines left|minimal reproduction has/ });
         await found.waitFor({ timeout: 60_000 });
         const open = found.getByRole("button", { name: "Open it" });
         await until("the end of the search", async () => {

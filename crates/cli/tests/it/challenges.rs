@@ -72,7 +72,7 @@ fn lesson_with_a_step_that_is_never_reached_fails_and_names_the_line() {
     let output = run(&[]);
     assert_eq!(output.status.code(), Some(1));
     let printed = String::from_utf8(output.stdout).unwrap();
-    assert!(printed.contains("Step 2 is never reached. Line 3 waits for `down n2`"), "{printed}");
+    assert!(printed.contains("Note 2 is never reached. Line 3 waits for `down n2`"), "{printed}");
     let report: serde_json::Value = serde_json::from_slice(&run(&["--json"]).stdout).unwrap();
     assert_eq!(report["unreached"], serde_json::json!({ "step": 2, "line": 3, "when": "down n2" }));
     assert_eq!(run(&["--until", "1s"]).status.code(), Some(0));

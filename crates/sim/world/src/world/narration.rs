@@ -44,11 +44,11 @@ pub struct Unreached {
 }
 
 impl Unreached {
-    /// Says which step it is, and what it waits for.
+    /// Says which note it is, and what it waits for.
     pub fn say(&self) -> Phrase {
         let Unreached { step, line, when } = self;
         say!(
-            "Step {step} is never reached. Line {line} waits for `{when}`, which does not become true."
+            "Note {step} is never reached. Line {line} waits for `{when}`, which does not become true."
         )
     }
 }

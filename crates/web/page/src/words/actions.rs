@@ -27,7 +27,7 @@ pub(crate) const OPEN: Text = text!("Open a data directory");
 pub(crate) const SHARE: Text = text!("Share");
 
 pub(crate) const SOURCE_TITLE: Text =
-    text!("Link each event, step and panel to the function in the upstream source");
+    text!("Link each event, stage and panel to the function in the upstream source");
 pub(crate) const SOURCE_SHOW: Text = text!("Show source links");
 pub(crate) const SOURCE_HIDE: Text = text!("Hide source links");
 pub(crate) const SOURCE_HELP: Text = text!("show or hide source links");
@@ -54,7 +54,7 @@ pub(crate) const FILE_GONE: Text = text!(
 );
 
 pub(crate) const PLAY_HELP: Text = text!("play or pause");
-pub(crate) const STEP_HELP: Text = text!("step one event back or forward");
+pub(crate) const STEP_HELP: Text = text!("go one event back or forward");
 pub(crate) const MARKS_HELP: Text = text!("previous or next marker");
 pub(crate) const NEWEST_HELP: Text = text!("back to now");
 pub(crate) const MESSAGE_HELP: Text = text!("select the next message in flight");

@@ -18,7 +18,7 @@ pub(crate) const CAUSE_TITLE: Text = text!(
 );
 pub(crate) const FEWEST: Text = text!("Find a minimal reproduction");
 pub(crate) const FEWEST_TITLE: Text =
-    text!("Remove steps, faults and servers while the same invariant is still violated");
+    text!("Remove commands, faults and servers while the same invariant is still violated");
 pub(crate) const STOP: Text = text!("Stop");
 pub(crate) const GO_THERE: Text = text!("Go there");
 pub(crate) const OPEN_FEWEST: Text = text!("Open it");
@@ -27,7 +27,7 @@ pub(crate) const OPEN_FEWEST: Text = text!("Open it");
 pub(crate) fn searching(name: &str, runs: u32, lines: Option<usize>) -> String {
     let runs = count(u64::from(runs));
     match lines {
-        Some(lines) => said!("{name}: {runs} reruns so far, {lines} steps left…"),
+        Some(lines) => said!("{name}: {runs} reruns so far, {lines} lines left…"),
         None => said!("{name}: {runs} reruns so far…"),
     }
 }
@@ -70,5 +70,5 @@ pub(crate) fn no_cause(name: &str, moments: &[Sample]) -> String {
 
 /// Describes the shrunk scenario.
 pub(crate) fn fewest(name: &str, lines: usize) -> String {
-    said!("{name}: the minimal reproduction has {lines} steps.")
+    said!("{name}: the minimal reproduction has {lines} lines.")
 }

@@ -10,7 +10,7 @@ pub(crate) const STORIES: Text = text!("Library");
 pub(crate) const TO_STORIES: Text = text!("‹ Library");
 pub(crate) const WRITE_STORY: Text = text!("Write a story");
 pub(crate) const STORIES_TEXT: Text =
-    text!("Short guided runs on a simulated cluster. You can take control at any step.");
+    text!("Short guided runs on a simulated cluster. You can take control at any time.");
 pub(crate) const FEATURED: Text = text!("Featured");
 pub(crate) const SEARCH: Text = text!("Search all stories");
 pub(crate) const SEARCH_HINT: Text = text!("Search: election, fsync, zxid");
@@ -43,24 +43,24 @@ pub(crate) const GO_ON_FIXED: Text = text!("Now without the bug");
 pub(crate) const TRY_IT: Text = text!("Try it yourself");
 pub(crate) const TRY_RESULT: Text = text!("What should happen?");
 pub(crate) const STORY_BACK: Text = text!("in a story" => "Back");
-pub(crate) const STORY_BACK_HELP: Text = text!("previous step of a story");
-pub(crate) const STORY_NEXT_HELP: Text = text!("next step of a story");
+pub(crate) const STORY_BACK_HELP: Text = text!("previous note of a story");
+pub(crate) const STORY_NEXT_HELP: Text = text!("next note of a story");
 pub(crate) const AGAIN: Text = text!("a story" => "Again");
 pub(crate) const DO_IT: Text = text!("Do it for me");
 pub(crate) const EDIT_STORY: Text = text!("a story" => "Edit");
 pub(crate) const UPSTREAM: Text = text!("In the source:");
-pub(crate) const STEPS: Text = text!("of a story" => "Steps");
+pub(crate) const NOTES: Text = text!("of a story" => "Notes");
 pub(crate) const SKIP: Text = text!("Skip");
 /// Follows the answer to a question that has no right answer.
-pub(crate) const SEE_NEXT: Text = text!("The next step shows what happens.");
+pub(crate) const SEE_NEXT: Text = text!("Press Next to see what happens.");
 
-pub(crate) fn step(number: u32) -> String {
-    said!("Step {number}")
+pub(crate) fn note(number: u32) -> String {
+    said!("Note {number}")
 }
 
-/// Replaces the sentences of the steps that a jump passes.
+/// Replaces the sentences of the notes that a jump passes.
 pub(crate) fn running_to(number: u32) -> String {
-    said!("Running to step {number}…")
+    said!("Running to note {number}…")
 }
 
 /// Reports whether the user's answer is right.

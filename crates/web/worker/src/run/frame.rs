@@ -281,7 +281,7 @@ pub fn story_stop(text: &str, number: u32) -> Result<Answer, Refusal> {
     {}
     let at_ns = run.shown().stop_ns(number as usize);
     let stop = at_ns.and_then(|at_ns| run.shown().narrate(at_ns));
-    let stop = stop.ok_or_else(|| say!("the story does not reach step {number}"))?;
+    let stop = stop.ok_or_else(|| say!("the story does not reach note {number}"))?;
     let node = stop.look.as_ref().map(|look| look.node);
     let query = Query { node, has_storage: true, stage: stop.staging.stage, ..Query::default() };
     let mut view = Viewer::new().view(run.shown(), &query);

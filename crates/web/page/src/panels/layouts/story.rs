@@ -183,10 +183,10 @@ pub(super) fn steps(actions: &Actions, story: &Story, narration: &NarrationView)
         let word = narration.words.get(step as usize - 1).and_then(Option::as_ref);
         let word = word.map(|(word, sentence)| words::introduced(word, sentence));
         let is_current = step == story.step && !(story.is_between && story.has_arrived());
-        dot((step <= story.step, is_current), words::step(step), word.map(str::to_owned), onclick)
+        dot((step <= story.step, is_current), words::note(step), word.map(str::to_owned), onclick)
     };
     html! {
-        <ol class="way" aria-label={words::STEPS.spoken()}>{ for (1..=narration.of).map(step) }</ol>
+        <ol class="way" aria-label={words::NOTES.spoken()}>{ for (1..=narration.of).map(step) }</ol>
     }
 }
 
