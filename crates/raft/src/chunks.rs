@@ -28,6 +28,8 @@ pub(crate) struct Chunks {
     /// Never shared, so appending needs no reference count check.
     last: Chunk,
     skipped: usize,
+    /// The offset of the first entry. It is cached, because the simulator reads the log's size after most events.
+    dropped_bytes: u64,
     len: usize,
 }
 
@@ -36,7 +38,7 @@ pub(crate) struct Chunks {
 struct Chunk {
     payloads: Payloads,
     runs: SmallVec<Run, 1>,
-    /// The size of the payloads of all earlier chunks, also of dropped ones. Appends and drops then need no counter.
+    /// The size of the payloads of all earlier chunks, also of dropped ones.
     bytes_before: u64,
 }
 
@@ -112,7 +114,11 @@ impl Chunks {
     /// Returns the size of the payloads from `position` on. The position must be at most the length.
     pub(crate) fn bytes_from(&self, position: usize) -> u64 {
         let at = self.skipped + position;
-        self.last.offset(self.last.len()) - self.chunk(at / CHUNK).offset(at % CHUNK)
+        let start = match position {
+            0 => self.dropped_bytes,
+            _ => self.chunk(at / CHUNK).offset(at % CHUNK),
+        };
+        self.last.offset(self.last.len()) - start
     }
 
     pub(crate) fn clear(&mut self) {
@@ -243,6 +249,7 @@ impl Chunks {
             self.full.pop_front();
             self.skipped -= CHUNK;
         }
+        self.dropped_bytes = self.chunk(0).offset(self.skipped);
     }
 }
 

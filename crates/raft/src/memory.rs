@@ -45,7 +45,7 @@ impl MemoryStorage {
         self.sentinel
     }
 
-    /// Returns the size of the data of all entries after `index`. It takes constant time.
+    /// Returns the size of the data of all entries after `index`. Its time does not grow with the log.
     ///
     /// ```
     /// use raft::{Entry, MemoryStorage};

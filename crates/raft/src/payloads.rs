@@ -21,8 +21,30 @@ pub(crate) enum Payloads {
     Copied { bytes: Vec<u8>, ends: Vec<u32> },
     /// Like `Copied`, but closed for appending, so that the buffer can be shared.
     Packed { bytes: Bytes, ends: Vec<u32> },
-    /// One handle per payload, with the size of all payloads up to and including it.
-    Apart(Vec<(Bytes, u64)>),
+    /// One handle per payload, for payloads that are not all small.
+    Apart(Handles),
+}
+
+/// Payloads with their total size. An end offset for each would cost every retained entry eight bytes.
+#[derive(Clone, Debug)]
+pub(crate) struct Handles {
+    all: Vec<Bytes>,
+    bytes: u64,
+}
+
+impl Handles {
+    #[inline]
+    fn push(&mut self, payload: Bytes) {
+        self.bytes += payload.len() as u64;
+        self.all.push(payload);
+    }
+
+    fn bytes_before(&self, at: usize) -> u64 {
+        if at == self.all.len() {
+            return self.bytes;
+        }
+        self.all[..at].iter().map(|payload| payload.len() as u64).sum()
+    }
 }
 
 impl Default for Payloads {
@@ -41,7 +63,7 @@ impl Payloads {
     pub(crate) fn len(&self) -> usize {
         match self {
             Self::Copied { ends, .. } | Self::Packed { ends, .. } => ends.len(),
-            Self::Apart(all) => all.len(),
+            Self::Apart(handles) => handles.all.len(),
         }
     }
 
@@ -55,7 +77,7 @@ impl Payloads {
             Self::Packed { bytes, ends } => {
                 places.for_each(|at| take(bytes.slice(place(ends, at))));
             }
-            Self::Apart(all) => all[places].iter().for_each(|(payload, _)| take(payload.clone())),
+            Self::Apart(handles) => handles.all[places].iter().cloned().for_each(take),
         }
     }
 
@@ -64,7 +86,7 @@ impl Payloads {
     pub(crate) fn size(&self, at: usize) -> usize {
         match self {
             Self::Copied { ends, .. } | Self::Packed { ends, .. } => place(ends, at).len(),
-            Self::Apart(all) => all[at].0.len(),
+            Self::Apart(handles) => handles.all[at].len(),
         }
     }
 
@@ -75,60 +97,54 @@ impl Payloads {
             Self::Copied { ends, .. } | Self::Packed { ends, .. } => {
                 ends[..at].last().map_or(0, |end| u64::from(*end))
             }
-            Self::Apart(all) => end_of(&all[..at]),
+            Self::Apart(handles) => handles.bytes_before(at),
         }
     }
 
     #[inline]
     pub(crate) fn push(&mut self, payload: Bytes) {
-        if payload.len() > SMALL || !self.copies(&payload) {
-            push_handle(self.apart(), payload);
+        match self {
+            Self::Copied { bytes, ends } if payload.len() <= SMALL => copy(&payload, bytes, ends),
+            Self::Copied { .. } | Self::Packed { .. } | Self::Apart(_) => {
+                self.apart().push(payload);
+            }
         }
     }
 
     /// Appends payloads that the caller continues to hold.
     #[inline]
     pub(crate) fn extend<'a>(&mut self, mut payloads: impl Iterator<Item = &'a Bytes>) {
-        while !matches!(self, Self::Apart(_)) {
-            let Some(payload) = payloads.next() else { return };
-            if !is_cheaply_copied(payload) || !self.copies(payload) {
-                push_handle(self.apart(), payload.clone());
-            }
+        if let Self::Copied { bytes, ends } = self {
+            let large = loop {
+                let Some(payload) = payloads.next() else { return };
+                if !is_cheaply_copied(payload) {
+                    break payload;
+                }
+                copy(payload, bytes, ends);
+            };
+            self.apart().push(large.clone());
         }
-        let all = self.apart();
-        let mut end = end_of(all);
-        all.extend(payloads.map(|payload| {
-            end += payload.len() as u64;
-            (payload.clone(), end)
-        }));
-    }
-
-    /// Copies the payload into the buffer if the sequence is still `Copied`. Returns whether it did so.
-    #[inline]
-    fn copies(&mut self, payload: &[u8]) -> bool {
-        let Self::Copied { bytes, ends } = self else { return false };
-        bytes.extend_from_slice(payload);
-        ends.push(u32::try_from(bytes.len()).expect("small payloads of a chunk"));
-        true
+        let Handles { all, bytes } = self.apart();
+        all.extend(payloads.inspect(|payload| *bytes += payload.len() as u64).cloned());
     }
 
     /// Switches to one handle per payload and returns the handles.
     #[inline]
-    fn apart(&mut self) -> &mut Vec<(Bytes, u64)> {
+    fn apart(&mut self) -> &mut Handles {
         if !matches!(self, Self::Apart(_)) {
             self.take_apart();
         }
-        let Self::Apart(all) = self else { unreachable!("they were taken apart") };
-        all
+        let Self::Apart(handles) = self else { unreachable!("they were taken apart") };
+        handles
     }
 
     #[cold]
     fn take_apart(&mut self) {
         let room = if let Self::Copied { ends, .. } = self { ends.capacity() } else { 0 };
         self.close();
-        let mut all = Vec::with_capacity(room);
-        self.for_each(0..self.len(), |payload| push_handle(&mut all, payload));
-        *self = Self::Apart(all);
+        let mut handles = Handles { all: Vec::with_capacity(room), bytes: 0 };
+        self.for_each(0..self.len(), |payload| handles.push(payload));
+        *self = Self::Apart(handles);
     }
 
     /// Freezes the buffer so that it can be shared. `truncate` reopens it.
@@ -149,21 +165,20 @@ impl Payloads {
                 bytes.truncate(if len < ends.len() { place(ends, len).start } else { bytes.len() });
                 ends.truncate(len);
             }
-            Self::Apart(all) => all.truncate(len),
+            Self::Apart(handles) => {
+                handles.bytes = handles.bytes_before(len.min(handles.all.len()));
+                handles.all.truncate(len);
+            }
             Self::Packed { .. } => unreachable!("they were opened"),
         }
     }
 }
 
+/// Appends a payload to the buffer of [`Payloads::Copied`].
 #[inline]
-fn push_handle(all: &mut Vec<(Bytes, u64)>, payload: Bytes) {
-    let end = end_of(all) + payload.len() as u64;
-    all.push((payload, end));
-}
-
-#[inline]
-fn end_of(all: &[(Bytes, u64)]) -> u64 {
-    all.last().map_or(0, |(_, end)| *end)
+fn copy(payload: &[u8], bytes: &mut Vec<u8>, ends: &mut Vec<u32>) {
+    bytes.extend_from_slice(payload);
+    ends.push(u32::try_from(bytes.len()).expect("small payloads of a chunk"));
 }
 
 /// Whether copying a borrowed payload is cheaper than cloning its handle.
