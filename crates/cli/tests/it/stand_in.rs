@@ -126,10 +126,15 @@ impl Etcd {
     }
 
     /// Runs `quorarium do`.
-    pub(crate) fn inject(&self, line: &str) -> String {
+    pub(crate) fn try_inject(&self, line: &str) -> std::process::Output {
         let port = self.logged("serving the control port", "address").rsplit(':').next().unwrap();
         let mut command = Command::new(QUORARIUM);
-        let output = command.args(["do", line]).env("QUORARIUM_CONTROL", port).output().unwrap();
+        command.args(["do", line]).env("QUORARIUM_CONTROL", port).output().unwrap()
+    }
+
+    /// Runs `quorarium do`, which must succeed.
+    pub(crate) fn inject(&self, line: &str) -> String {
+        let output = self.try_inject(line);
         assert!(output.status.success(), "{output:?}");
         String::from_utf8(output.stdout).unwrap()
     }

@@ -184,6 +184,7 @@ fn full_disk_leaves_the_earlier_data_at_startup_and_at_the_stop() {
     let stored = "a".repeat(600_000);
     run(&folder, "", &[&stored]);
     let before = attributes(&folder.join("data"));
+    let mut added = Vec::new();
     // The first limit is too small for the journal, and the second one for the blocks that it reserves.
     for kib in [16, 512] {
         let output = with_size_limit(&folder, kib).output().unwrap();
@@ -192,6 +193,9 @@ fn full_disk_leaves_the_earlier_data_at_startup_and_at_the_stop() {
         assert_verified(&folder);
 
         let mut etcd = Etcd::start(&folder, FLAGS);
+        // The stop has to write this key to the database.
+        added.push(format!("b{kib}{}", "x".repeat(20_000)));
+        etcd.put(added.last().unwrap());
         etcd.limit_file_size(kib.into());
         assert_eq!(etcd.stop(Signal::TERM).code(), Some(1), "{kib} KiB");
         assert!(
@@ -200,7 +204,7 @@ fn full_disk_leaves_the_earlier_data_at_startup_and_at_the_stop() {
         assert_eq!(attributes(&folder.join("data")), before);
         assert_verified(&folder);
     }
-    assert_eq!(keys(&folder), [stored]);
+    assert_eq!(keys(&folder), [vec![stored], added].concat());
 }
 
 #[test]

@@ -132,7 +132,7 @@ fn sigkill_keeps_the_release_the_peer_url_and_a_new_learner() {
 /// The limit stops the write that follows a wipe after its commit, when it extends the segment.
 #[test]
 #[cfg(target_os = "linux")]
-fn stop_after_a_half_written_update_leaves_a_directory_that_starts() {
+fn exit_after_a_half_written_update_leaves_a_directory_that_starts() {
     let folder = folder("killed-half-written");
     let mut etcd = Etcd::start(&folder, &format!("{FLAGS} QUORARIUM_CONTROL=0"));
     etcd.put("wiped");
@@ -140,11 +140,10 @@ fn stop_after_a_half_written_update_leaves_a_directory_that_starts() {
     segment.set_len(1 << 16).unwrap();
     drop(segment);
     etcd.limit_file_size(1024);
-    for line in ["wipe n1", "restart n1"] {
-        etcd.inject(line);
-    }
-    etcd.put("in-memory");
-    assert_eq!(etcd.stop(Signal::TERM).code(), Some(1));
+    etcd.inject("wipe n1");
+    // The stand-in can exit before it responds.
+    etcd.try_inject("restart n1");
+    assert_eq!(etcd.wait().code(), Some(1));
     assert!(etcd.logged("--data-dir", "msg").contains("to complete the write"), "{:?}", etcd.log);
     assert_eq!(keys(&folder), [""; 0]);
     assert_verified(&folder);
