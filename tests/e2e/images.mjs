@@ -1,5 +1,5 @@
-// node tests/e2e/images.mjs DIST_DIR [tutorial|animation|layouts|over-time|card]…: retakes the pictures in docs/images,
-// and the link previews in www, from a built site.
+// node tests/e2e/images.mjs DIST_DIR [SET]…: retakes the pictures in docs/images, and the link previews in www, from a
+// built site. `SETS` has the names.
 //
 // The animation is a GIF, because GitHub plays no video file of a repository in a README.
 
@@ -7,8 +7,9 @@ import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import sharp from "sharp";
 import { Visitor, check, closeBrowser, inWindow, moment, serve } from "./harness.mjs";
-import { runLoad, says } from "./over-time.mjs";
-import { closeBox, followTutorial, moveLater, openLastStep, openStep, played } from "./tutorial.mjs";
+import { keepDrawing, saved } from "./figures.mjs";
+import { choose, runLoad, says } from "./over-time.mjs";
+import { closeBox, failCrashTest, followTutorial, moveLater, openLastStep, openStep, played } from "./tutorial.mjs";
 
 const LAPTOP = { width: 1280, height: 720 };
 /** The size that index.html states for a link's preview. */
@@ -29,6 +30,14 @@ async function screenshot(page, clip) {
 
 async function save(page, name, dimensions = LAPTOP) {
   const { size } = await sharp(await screenshot(page)).resize(dimensions).png({ palette: true, dither: 0 }).toFile(path(name));
+  console.log(`${name}: ${size} bytes`);
+}
+
+/** Keeps the picture that the open Share dialog saves, and closes the dialog. */
+async function savePicture(page, button, name) {
+  const { png } = await saved(page, button);
+  await page.keyboard.press("Escape");
+  const { size } = await sharp(png).png({ palette: true, dither: 0 }).toFile(path(name));
   console.log(`${name}: ${size} bytes`);
 }
 
@@ -120,9 +129,35 @@ async function overTime(visitor, address) {
   await page.goto(`${address}#workbench`);
   await runLoad(visitor, 150);
   await says(page, "Nothing has compacted the database");
-  await page.getByLabel("auto-compaction").selectOption({ label: "keep 30 s" });
+  await choose(page, "database", "auto-compaction", "keep 30 s");
   await says(page, "The database file peaks at");
-  await save(page, "over-time.png");
+  await inEachLanguage(page, async (suffix) => {
+    await visitor.press(suffix ? "分享" : "Share");
+    await savePicture(page, suffix ? "保存图片" : "Save picture", `over-time${suffix}.png`);
+  });
+}
+
+async function lesson(visitor, address) {
+  const { page } = visitor;
+  await page.goto(`${address}#workbench`);
+  await page.locator(".node.leader").waitFor();
+  await played(page, () => visitor.press("Write"));
+  await visitor.stage("Written");
+  await visitor.show("Write-ahead log");
+  await visitor.press("Add a note");
+  await page.getByLabel("Text of the note").fill("The entry is in the WAL file. Can a power cut still lose it?");
+  await visitor.press("Make it a question");
+  for (const [at, answer] of ["Yes", "No"].entries()) await page.getByLabel("Answer").nth(at).fill(answer);
+  await page.getByLabel("correct").first().check();
+  await save(page, "lesson-note.png");
+  await visitor.press("Done");
+  await visitor.press("Share");
+  await savePicture(page, "Save picture", "lesson-picture.png");
+}
+
+async function crashTest(visitor, address) {
+  await failCrashTest(visitor, address);
+  await save(visitor.page, "crash-test.png");
 }
 
 const SETS = {
@@ -130,6 +165,8 @@ const SETS = {
   animation,
   layouts,
   "over-time": overTime,
+  lesson,
+  "crash-test": crashTest,
   card,
 };
 
@@ -142,7 +179,10 @@ const { address, close } = await serve(resolve(directory));
 try {
   for (const name of names.length > 0 ? names : Object.keys(SETS)) {
     // Welcome writes a key of its own, which the workbench would then show.
-    await inWindow(async (context) => SETS[name](await Visitor.arrive(context, `${address}#course`), address), { viewport: LAPTOP });
+    await inWindow(async (context) => {
+      await context.addInitScript(keepDrawing);
+      await SETS[name](await Visitor.arrive(context, `${address}#course`), address);
+    }, { viewport: LAPTOP });
   }
 } finally {
   await closeBrowser();

@@ -21,7 +21,7 @@ export async function runLoad(visitor, seconds, rate) {
   await visitor.press("Run the load");
 }
 
-async function choose(page, name, setting, label) {
+export async function choose(page, name, setting, label) {
   const folded = lane(page, name).getByRole("button", { name: "Settings", expanded: false });
   if (await folded.isVisible()) await folded.click();
   await page.getByLabel(setting).selectOption({ label });

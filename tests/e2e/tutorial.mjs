@@ -5,6 +5,7 @@
 
 import { readFileSync } from "node:fs";
 import { PATIENCE_MS, Visitor, check, same, until } from "./harness.mjs";
+import { choose } from "./over-time.mjs";
 import { visit } from "./session.mjs";
 
 /** The address that the docs give for the web app. */
@@ -34,7 +35,7 @@ export async function closeBox(page) {
 }
 
 /** The buttons that start no action in the cluster. */
-const WITHOUT_STAGES = ["Test every crash point", "Close", "Share", "What if…", "Edit"];
+const WITHOUT_STAGES = ["Over time", "Steady load…", "Run the load", "Inside n2", "Share", "What if…", "Edit"];
 
 /** Goes to the last step with this name. */
 export async function openLastStep(visitor, name) {
@@ -51,6 +52,19 @@ export async function moveLater(visitor) {
   await visitor.press("Later");
   await until("another stage", async () => (await stage()) !== before);
   await visitor.page.locator(".edit-summary", { hasText: "changed" }).waitFor();
+}
+
+/** Runs the crash test of docs/guides/crash-test.md, until a run without the WAL's fsync has failed. */
+export async function failCrashTest(visitor, address) {
+  const { page } = visitor;
+  await page.goto(`${address}#workbench`);
+  await page.locator("[data-layout=workbench] .node.leader").waitFor();
+  for (const action of ["Write", "Write"]) await played(page, () => visitor.press(action));
+  await visitor.press("Test every crash point");
+  await shows(page, "Wherever the power fails, no acknowledged write is lost.");
+  await page.getByRole("checkbox", { name: "fsync the WAL" }).first().click();
+  await page.locator(".crash-test[data-done=true] td.failed").first().waitFor({ timeout: PATIENCE_MS });
+  await shows(page, "Without the WAL's fsync");
 }
 
 /** Each phrase, and what a reader does for it. */
@@ -73,14 +87,7 @@ const ACTIONS = [
   [/click the last step \*(.+?)\*/gi, openLastStep],
   [/click the title \*(.+?)\*/gi, (visitor, name) => visitor.show(name)],
   [/Press Escape/g, ({ page }) => closeBox(page)],
-  [/type `(.+?)`/gi, async ({ page }, command) => {
-    await page.locator("#prompt").fill(command);
-    await played(page, () => page.locator("#prompt").press("Enter"));
-  }],
-  [/Clear the box \*(.+?)\*/g, async ({ page }, name) => {
-    await page.getByRole("checkbox", { name }).first().click();
-    await page.locator(".crash-test[data-done=true] td.failed").first().waitFor({ timeout: PATIENCE_MS });
-  }],
+  [/set \*(.+?)\* to \*(.+?)\*/g, ({ page }, setting, _, label) => choose(page, "database", setting, label)],
   [/Open the link in a new tab/g, async (visitor) => {
     const link = await visitor.page.getByLabel("Link", { exact: true }).inputValue();
     const other = await Visitor.arrive(visitor.page.context(), link);
@@ -103,10 +110,10 @@ export async function followTutorial(visitor, address, atImage) {
     const step = lines.replaceAll(/\s+/g, " ");
     const phrases = ACTIONS.flatMap(([phrase, act]) => [...step.matchAll(phrase)].map((match) => ({ match, act })));
     check(phrases.length > 0, `a step has no known action: ${step}`);
-    const unused = step.match(/\*.+?\*/g)?.filter((name) => !phrases.some(({ match }) => match[0].endsWith(name)));
+    const unused = step.match(/\*.+?\*/g)?.filter((name) => !phrases.some(({ match }) => match[0].includes(name)));
     same(unused ?? [], [], `controls that no known action uses in "${step}"`);
     for (const { match, act } of phrases.sort((one, other) => one.match.index - other.match.index)) {
-      await act(visitor, match[1], address).catch((cause) => {
+      await act(visitor, match[1], address, match[2]).catch((cause) => {
         throw new Error(`${match[0]} in the step: ${step}\n${cause.message}`, { cause });
       });
     }
@@ -138,6 +145,11 @@ const MOMENTS = {
   "zookeeper-log/5": "It is not synced",
   "zookeeper-log/8": "is fuzzy",
   "zookeeper-log/10": "replays the later transactions",
+  "growing-database/2": "Each write adds a revision",
+  "compact-and-defragment/2": "The part in use falls",
+  "growing-database/4": "has reached its quota",
+  "compact-and-defragment/4": "Now the file shrinks",
+  "zookeeper-autopurge/1": "The data tree stays the same size",
   "inside-the-wal/4": "They share the next one",
   "database-commit/3": "like this one, change no key",
   "ensemble-highest-zxid/10": "synchronizes a majority",
@@ -170,6 +182,14 @@ export const tutorial = [
       visit(place, async (visitor) => {
         await shows(visitor.page, "hello");
         await followTutorial(visitor, place.address, (image) => stripsFit(visitor.page, image));
+      }),
+  },
+  {
+    claim: "crash test guide: the test passes, and fails without the WAL's fsync",
+    test: (place) =>
+      visit(place, async (visitor) => {
+        await failCrashTest(visitor, place.address);
+        await stripsFit(visitor.page, "the crash test");
       }),
   },
   {
