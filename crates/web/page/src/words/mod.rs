@@ -456,8 +456,11 @@ mod tests {
 
     #[test]
     fn the_links_of_welcome_replay_as_their_sender_saw_them() {
-        for text in [EXAMPLE_RUN, ENSEMBLE_RUN] {
-            let link = sim::link::Link::decode(&text.to_string()).expect("it is a link");
+        let chinese = include_str!("languages/zh-CN.po").lines().map(|line| line.trim_matches('"'));
+        let chinese = chinese.filter(|line| line.starts_with(sim::link::PREFIX)).map(str::to_owned);
+        for text in [EXAMPLE_RUN.to_string(), ENSEMBLE_RUN.to_string()].into_iter().chain(chinese) {
+            let link = sim::link::Link::decode(&text).expect("it is a link");
+            assert_eq!(link.notice(), None, "{text}");
             let mut world = sim::World::of_scenario(&link.scenario);
             while world.event() < link.moment {
                 world.step();

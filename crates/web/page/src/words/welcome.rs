@@ -41,15 +41,14 @@ pub(crate) const TO_EXAMPLE: [Text; 3] = [
 ];
 /// The link behind that entry point. A translation is a link to the same run, with translated notes.
 pub(crate) const EXAMPLE_RUN: Text = text!("link" =>
-    "#s1=dVSxbtswEEW2Qkt_4YAMXmxVlCzbGYQi2YoU6VIg6MhQZ0swRaokFVVbxgL9hXbN2CVf0l_I2LlrgR6pKAlS2Isl8u69d--dffT6c6cNN3\
-    XXvEnikzj59eoYTqE3tUPQnZP1NVqonQWJvEQTCdlZhwbQiRKULtEWGVjEslim4GqxL_KkoWruUImhWDU2jtmGTuygRJH61_CGuwaVK7L0vD6D\
-    hn9Z9FzaIg2PVvHWVtr592s0ttaqyOJVzJYwXS2E7qg9zRMQ3Ilq0bVEDLxzmq6algvnu1hCnyjN83h1sl6uGDFrBSqFtnPQovPN0XJ1EuebdZ\
-    7l_12XehctNzQEANDYbTCGJgOp9Z5OyLod-gZu9zD7WOGDTVBx-1hLQAUBzeGKUP2F0i7YgSU5G8O7bTC41T01bnktfUU_h9qCI8QxC6mtezuD\
-    T5TGhQauLBUXF9qri1OWsYSsBWG4rUgOna6fNAfghSDyl6pJCMKMHrwqzzBpjeGMymsvtwQuDQ01UGbKBUX0bQZwOsjeaik9gY1nEYvTNLMPtC\
-    hROBoxkE5ro9hEygIpB6HbYU4DldDXapw4dFJ8I2K-mhAp2MZbWr4YZML0_ivspwzGcvvkP5eu0t2uCrqFrP08CmnDYEeJfDif-NJNmrC1BYPW\
-    ceO8of58Pekw2Eo--I097OhDr6V4iezy9D3tEo7RV_waH432lFm-eYL2Th9E3aGzzyK44mIPW6Mb8mBCSpYs3-TjIjPf4Knoaplkz_UPBzw8DR\
-    JGorAIF7r3XhHR_c33y4rTWmzvb27vb37MAct63IiweGOKjabp6Bi5IYcNybo7Ovr78-737Z9vX48XVhik30Svzf6K_iH8tk4ioogsIy0M0iiI\
-    Yf8AqqoRng");
+    "#s1=dVQ9b9swEEW2QlN_wgEZvNiqqA_bGYQi2YoU6VIg6MhQZ0swRaokFdVbxgL9C-2asUt-Sf-Cx85dC_RIRUmQIl4skXfvvXvv7KPXn3ttuGn69\
+    k0SsyROfr06hlMYTOMQdO9kc40WGmdBIq_QREL21qEBdKICpSu0ZQYWsSrzFFwjdmWRtFTNHSqxL5etjWO2phO7V6JM_Wt4w22LypVZet6cQcu_LAY\
+    ubZmGR6t4Z2vt_Ps1GttoVWbxMmY5TFcLoXtqT4sEBHeiXvQdEQPvnaartuPC-S6W0CdKiyJenqzyJSNmrUCl0PUOOnS-OcqXJ3GxXhVZ8d91pbdRv\
+    qYhAIDG7oIxNBlIrXd0Qt5t0Tdwu4PZxxrvbYKa24daAioJaA5XhOovlHbBDqzI2RjebYLBnR6occMb6SuGOTQWHCGOWUht3dsZfKI0LjRwZam4vNB\
+    eXZyyjCVkLQjDbU1y6HT1qDkALwSRP1dNQhBm9OBVeYZJawxnVN54uRVwaWioPWWmXFBE32YPTgfZGy2lJ7DxLGJxmmb2nhYlCkcjBtJpbRSbSFkg5\
+    SB0t5_TQBUMjRonDp0U34hYLCdECrb1llbPBpkwvf8KhymDsdw--s-lq3W_rYNuIRs_j0LaMNhSIh_OJ750nSZsZcGgddw4b6g_X006DHaS7_3Gvuz\
+    ofa-leIns8vQ97RKO0df8Gh-M9pRZsX6E9k6_iLpFZ59EcMXFDjZGt-TBhJTkrFgX4yIz3-Cp6CpPsqf69y94eBokjERhES704L0iosPN98ua01psD\
+    je3h5sfc8CqGTciLN6YYqtpOjpGbshhQ7Lujo7-_rz7ffvn29fjhRUG6TcxaLO7on8Iv62TiCgiy0gLgzQKYtg_0CZDXw");
 
 pub(crate) fn restart(node: Node) -> String {
     said!("Restart {node}")
