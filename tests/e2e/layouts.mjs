@@ -150,7 +150,7 @@ async function bugStory({ page }) {
   await page.locator(".way li:last-child button").click();
   await page.locator(".violation", { hasText: "R4" }).waitFor();
   await button(page, "Find a minimal reproduction").click();
-  await page.getByText(/the minimal reproduction has \d+ steps/).waitFor({ timeout: 120_000 });
+  await page.getByText(/the minimal reproduction has \d+ lines/).waitFor({ timeout: 120_000 });
   same(await button(page, "When did it become inevitable?").count(), 0, "searches for a moment in a story");
   await button(page, "Open in workbench").click();
   await button(page, "When did it become inevitable?").first().click();

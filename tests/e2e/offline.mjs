@@ -19,7 +19,8 @@ export async function needsServiceWorker(directory) {
 async function deploy(directory, folder, mark) {
   for (const name of await readdir(folder)) await rm(join(folder, name));
   const marked = (text) => text.replace(HASH, (hash) => hash + mark);
-  for (const name of (await readdir(directory)).filter((name) => name !== "docs")) {
+  // The folders have the manual and the core's example, which the service worker does not copy.
+  for (const { name } of (await readdir(directory, { withFileTypes: true })).filter((entry) => entry.isFile())) {
     const source = join(directory, name);
     const target = join(folder, marked(name));
     if (/\.(js|html)$/.test(name)) await writeFile(target, marked(await readFile(source, "utf8")));
