@@ -26,7 +26,8 @@ pub(super) fn messages(world: &World) -> Vec<MessageView> {
         is_first && world.machine(flight.to).is_up()
     };
     let flights = world.network().flights().filter(is_shown).map(|(id, flight)| {
-        let (class, (kind, _, label)) = (class_of(&flight.message), flight.message.describe());
+        let class = class_of(&flight.message);
+        let (kind, _, label) = flight.message.describe();
         MessageView {
             id,
             from: Endpoint::Node(flight.from),
