@@ -456,10 +456,14 @@ mod tests {
 
     #[test]
     fn the_links_of_welcome_replay_as_their_sender_saw_them() {
-        let chinese = include_str!("languages/zh-CN.po").lines().map(|line| line.trim_matches('"'));
-        let chinese = chinese.filter(|line| line.starts_with(sim::link::PREFIX)).map(str::to_owned);
-        for text in [EXAMPLE_RUN.to_string(), ENSEMBLE_RUN.to_string()].into_iter().chain(chinese) {
-            let link = sim::link::Link::decode(&text).expect("it is a link");
+        let po = include_str!("languages/zh-CN.po").lines().map(|line| line.trim_matches('"'));
+        let links: Vec<&str> = po.filter(|line| line.starts_with(sim::link::PREFIX)).collect();
+        assert_eq!(links.len(), 4, "two links, each with its translation");
+        for text in [EXAMPLE_RUN, ENSEMBLE_RUN] {
+            assert!(links.contains(&text.to_string().as_str()), "{text}");
+        }
+        for text in links {
+            let link = sim::link::Link::decode(text).expect("it is a link");
             assert_eq!(link.notice(), None, "{text}");
             let mut world = sim::World::of_scenario(&link.scenario);
             while world.event() < link.moment {
