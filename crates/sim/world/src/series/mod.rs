@@ -33,7 +33,7 @@ use self::track::Track;
 use crate::base::{MILLISECOND_NS, Node};
 use crate::view::{Cause, Metric, Sample, SlowWrite};
 
-/// The most samples for each server. Larger clusters share those of [`FULL_SERVERS_MAX`] servers.
+/// The most samples for each server. Larger clusters share those of `FULL_SERVERS_MAX` servers.
 pub const SAMPLES_MAX: usize = 3_072;
 const FULL_SERVERS_MAX: usize = 6;
 /// The most writes that are kept.

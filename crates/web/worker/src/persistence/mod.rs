@@ -1,6 +1,6 @@
 //! Persistence: where a run is kept, and when it is written there.
 //!
-//! A [`Persistence`] reads a [`Run`] and returns [`Slice`]s, which the shell writes to IndexedDB. It changes the run
+//! A `Persistence` reads a [`Run`] and returns [`Slice`]s, which the shell writes to IndexedDB. It changes the run
 //! only to finish its current nanosecond, and to collect its disks' changes.
 //!
 //! - No reply or frame shows an acknowledged write before the store has it, apart from the frames of a seek that

@@ -4,7 +4,7 @@
 //! an event can also enter a task's line or answer the console. It knows nothing of steps, storage or the page.
 //!
 //! - The clock is never before the last event of the displayed world.
-//! - While playing, the clock passes neither the end of an animation nor the limits of its [`Pacing`].
+//! - While playing, the clock passes neither the end of an animation nor the limits of its `Pacing`.
 //! - A turn that runs out of time moves the clock back to the events, so a busy world plays slower and never blocks.
 //! - *Play* and *Pause* during a seek take effect when it arrives.
 //! - A seek's request is handed back exactly once: on arrival, on cancelling, or when another seek replaces it.

@@ -1,4 +1,4 @@
-//! A session, which is a [`Run`] together with its [`Persistence`].
+//! A session, which is a [`Run`] together with its `Persistence`.
 //!
 //! Its inputs are commands, turns of real time and slice results. Its outputs are events, frames and slices to write.
 //! It does not use the browser, so native tests can run whole sessions.
