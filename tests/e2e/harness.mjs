@@ -2,7 +2,7 @@
 
 import { createServer } from "node:http";
 import { access, mkdtemp, readFile, readdir, rm } from "node:fs/promises";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { extname, join, normalize } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -168,6 +168,8 @@ export class Profile {
     if (renderers.length === 0) throw new Error("no renderer was found");
     renderers.forEach(({ id }) => kill(id));
     await crashed;
+    // The spare renderer is among them, and a new page must not get it while it dies.
+    await until("the renderers to be reaped", () => renderers.every(({ id }) => !existsSync(`/proc/${id}`)));
     await page.close();
   }
 
