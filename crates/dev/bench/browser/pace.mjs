@@ -19,8 +19,7 @@ const PLAYED_MS = 8_000;
 /** Serves a site's Brotli files, or else gzip. All responses share one link; the browser's own throttling would not cover workers. */
 async function serveSlowly(directory) {
   const files = new Map();
-  for (const name of await readdir(directory)) {
-    if (name === "docs") continue;
+  for (const { name } of (await readdir(directory, { withFileTypes: true })).filter((entry) => entry.isFile())) {
     const bytes = await readFile(join(directory, name));
     files.set(name, name.endsWith(".br") ? bytes : gzipSync(bytes, { level: 9 }));
   }
