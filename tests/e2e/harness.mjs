@@ -35,6 +35,12 @@ const TYPES = {
 
 export const contentType = (file) => TYPES[extname(file)] ?? "application/octet-stream";
 
+/** Returns the names of a built site's files. Its folders have the manual and the core's example, not the web app. */
+export async function appFiles(directory) {
+  const entries = await readdir(directory, { withFileTypes: true });
+  return entries.filter((entry) => entry.isFile()).map(({ name }) => name);
+}
+
 /** Serves a directory on loopback; gives its address. `change` may replace the content of a file. */
 export async function serve(directory, change = (_, body) => body) {
   await access(directory);

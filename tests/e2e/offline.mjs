@@ -3,7 +3,7 @@
 import { copyFile, mkdtemp, readFile, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Visitor, bystander, check, inWindow, same, serve, until } from "./harness.mjs";
+import { Visitor, appFiles, bystander, check, inWindow, same, serve, until } from "./harness.mjs";
 import { needs } from "./reference.mjs";
 
 const ALLOWED = { serviceWorkers: "allow" };
@@ -19,8 +19,7 @@ export async function needsServiceWorker(directory) {
 async function deploy(directory, folder, mark) {
   for (const name of await readdir(folder)) await rm(join(folder, name));
   const marked = (text) => text.replace(HASH, (hash) => hash + mark);
-  // The folders have the manual and the core's example, which the service worker does not copy.
-  for (const { name } of (await readdir(directory, { withFileTypes: true })).filter((entry) => entry.isFile())) {
+  for (const name of await appFiles(directory)) {
     const source = join(directory, name);
     const target = join(folder, marked(name));
     if (/\.(js|html)$/.test(name)) await writeFile(target, marked(await readFile(source, "utf8")));

@@ -4,11 +4,11 @@
 //   first visit   milliseconds until the live cluster is drawn, over the same link
 //   25 servers    simulated seconds per real second at ×10, with 200 writes a second
 
-import { readFile, readdir } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { Visitor, closeBrowser, contentType, inWindow, moment } from "../../../../tests/e2e/harness.mjs";
+import { Visitor, appFiles, closeBrowser, contentType, inWindow, moment } from "../../../../tests/e2e/harness.mjs";
 
 const ROUNDS = 5;
 const ROUND_TRIP_MS = 60;
@@ -19,7 +19,7 @@ const PLAYED_MS = 8_000;
 /** Serves a site's Brotli files, or else gzip. All responses share one link; the browser's own throttling would not cover workers. */
 async function serveSlowly(directory) {
   const files = new Map();
-  for (const { name } of (await readdir(directory, { withFileTypes: true })).filter((entry) => entry.isFile())) {
+  for (const name of await appFiles(directory)) {
     const bytes = await readFile(join(directory, name));
     files.set(name, name.endsWith(".br") ? bytes : gzipSync(bytes, { level: 9 }));
   }
