@@ -263,7 +263,7 @@ impl RemarkRow {
                 answer: right.map(|place| answers[place].clone()),
                 answers: answers.clone(),
             }),
-            Remark::Meanwhile(_) | Remark::Reason(..) | Remark::Try(_) => None,
+            Remark::Meanwhile(_) | Remark::Reason(..) | Remark::Try(_) | Remark::Stage(_) => None,
         }
     }
 }

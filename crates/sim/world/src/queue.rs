@@ -85,6 +85,12 @@ impl Queue {
         key
     }
 
+    /// Schedules an action before all others of its time.
+    pub(crate) fn push_first(&mut self, at_ns: u64, scheduled: Scheduled) {
+        self.due
+            .insert(Key { at_ns, class: ACTION, sequence: 0 }, Due::Action(Arc::new(scheduled)));
+    }
+
     /// Reserves a sequence number for each possible line of a scenario, and returns the number before the first.
     pub(crate) fn reserve_lines(&mut self) -> u64 {
         let sequence = &mut self.sequences[usize::from(ACTION)];

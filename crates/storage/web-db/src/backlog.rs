@@ -90,7 +90,7 @@ pub struct Backlog {
     actions_begun: usize,
     actions_completed: usize,
     /// In the order of [`Note::ALL`].
-    notes: [NoteState; 2],
+    notes: [NoteState; Note::ALL.len()],
     touched: bool,
 }
 
@@ -110,7 +110,7 @@ impl Backlog {
             actions: Vec::new(),
             actions_begun: 0,
             actions_completed: 0,
-            notes: [(); 2].map(|()| NoteState { bytes: Vec::new(), is_due: true }),
+            notes: Note::ALL.map(|_| NoteState { bytes: Vec::new(), is_due: true }),
             touched: true,
         }
     }
@@ -122,7 +122,7 @@ impl Backlog {
         loose: Changes,
         lists: Vec<PageList>,
         actions: Vec<u8>,
-        stored: [Vec<u8>; 2],
+        stored: [Vec<u8>; Note::ALL.len()],
     ) -> Self {
         let nodes = u32::try_from(lists.len()).expect("few nodes");
         let length = actions.len();

@@ -24,6 +24,8 @@ pub(super) fn key_of(store: Store, key: &Array) -> Option<Key> {
         (Store::Meta, Some("checkpoint")) => small(1).map(Key::Checkpoint),
         (Store::Meta, Some("branches")) => small(1).map(Key::Branches),
         (Store::Meta, Some("console")) => small(1).map(Key::Console),
+        (Store::Meta, Some("steps")) => small(1).map(Key::Steps),
+        (Store::Meta, Some("bookmark")) => small(1).map(Key::Bookmark),
         (Store::Meta, Some("session")) => small(1).map(Key::Session),
         (Store::Slices, None) => Some(Key::Slice(number(0)?, small(1)?)),
         (Store::Pages, None) => {
@@ -51,6 +53,8 @@ pub(super) fn js_key(key: Key) -> JsValue {
         Key::Checkpoint(part) => vec!["checkpoint".into(), small(part)],
         Key::Branches(part) => vec!["branches".into(), small(part)],
         Key::Console(part) => vec!["console".into(), small(part)],
+        Key::Steps(part) => vec!["steps".into(), small(part)],
+        Key::Bookmark(part) => vec!["bookmark".into(), small(part)],
         Key::Session(number) => vec!["session".into(), small(number)],
         Key::Slice(number, part) => vec![JsValue::from(number as f64), small(part)],
         Key::Page(Address { node, file, page }) => vec![small(node), small(file), small(page)],

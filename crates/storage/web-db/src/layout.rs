@@ -9,6 +9,8 @@
 //! | `meta` | `["checkpoint", part]` | head, disk metadata and page list as of the last checkpoint |
 //! | `meta` | `["branches", part]` | the user's branches: a length, then the worker's encoding |
 //! | `meta` | `["console", part]` | the console transcript, in the same form |
+//! | `meta` | `["steps", part]` | the groups, notes, titles and edits of the steps, in the same form |
+//! | `meta` | `["bookmark", part]` | where a run with later steps stands, in the same form |
 //! | `meta` | `["session", number]` | a session's entry; only in the session list's database |
 //! | `slices` | `[number, part]` | a redo slice: all changes since the previous slice |
 //! | `pages` | `[node, file, page]` | a disk page as of the last checkpoint |
@@ -31,17 +33,23 @@ pub enum Note {
     Branches,
     /// The console's lines.
     Console,
+    /// What the user has added to the steps.
+    Steps,
+    /// Where a run with later steps stands.
+    Bookmark,
 }
 
 impl Note {
     /// Every kind of note.
-    pub const ALL: [Self; 2] = [Self::Branches, Self::Console];
+    pub const ALL: [Self; 4] = [Self::Branches, Self::Console, Self::Steps, Self::Bookmark];
 
     /// Returns the key of one part of the note.
     pub fn key(self, part: u32) -> Key {
         match self {
             Self::Branches => Key::Branches(part),
             Self::Console => Key::Console(part),
+            Self::Steps => Key::Steps(part),
+            Self::Bookmark => Key::Bookmark(part),
         }
     }
 }
@@ -104,6 +112,10 @@ pub enum Key {
     Console(u32),
     /// A session's entry in the session list.
     Session(u32),
+    /// A part of what the user has added to the steps.
+    Steps(u32),
+    /// A part of the bookmark.
+    Bookmark(u32),
 }
 
 impl Key {
@@ -114,6 +126,8 @@ impl Key {
             | Self::Checkpoint(_)
             | Self::Branches(_)
             | Self::Console(_)
+            | Self::Steps(_)
+            | Self::Bookmark(_)
             | Self::Session(_) => Store::Meta,
             Self::Slice(..) => Store::Slices,
             Self::Page(_) => Store::Pages,
@@ -131,6 +145,8 @@ impl fmt::Display for Key {
             Self::Checkpoint(part) => write!(f, "{store} [\"checkpoint\", {part}]"),
             Self::Branches(part) => write!(f, "{store} [\"branches\", {part}]"),
             Self::Console(part) => write!(f, "{store} [\"console\", {part}]"),
+            Self::Steps(part) => write!(f, "{store} [\"steps\", {part}]"),
+            Self::Bookmark(part) => write!(f, "{store} [\"bookmark\", {part}]"),
             Self::Session(number) => write!(f, "{store} [\"session\", {number}]"),
             Self::Slice(number, part) => write!(f, "{store} [{number}, {part}]"),
             Self::Page(Address { node, file, page }) => {

@@ -30,7 +30,7 @@ pub struct Records {
     /// Pieces of the actions.
     pub actions: Vec<(u32, Vec<u8>)>,
     /// Parts of the notes, in the order of [`Note::ALL`].
-    pub notes: [Vec<(u32, Vec<u8>)>; 2],
+    pub notes: [Vec<(u32, Vec<u8>)>; Note::ALL.len()],
     /// The session list's entries, by session number.
     pub sessions: Vec<(u32, Vec<u8>)>,
 }
@@ -44,8 +44,10 @@ impl Records {
             Key::Slice(number, part) => self.slices.push(((number, part), record)),
             Key::Page(address) => self.pages.push((address, record)),
             Key::Actions(piece) => self.actions.push((piece, record)),
-            Key::Branches(part) => self.notes[0].push((part, record)),
-            Key::Console(part) => self.notes[1].push((part, record)),
+            Key::Branches(part) => self.notes[Note::Branches as usize].push((part, record)),
+            Key::Console(part) => self.notes[Note::Console as usize].push((part, record)),
+            Key::Steps(part) => self.notes[Note::Steps as usize].push((part, record)),
+            Key::Bookmark(part) => self.notes[Note::Bookmark as usize].push((part, record)),
             Key::Session(number) => self.sessions.push((number, record)),
         }
     }
@@ -107,7 +109,7 @@ pub struct Stored {
     /// The recorded actions, one per line, or why they are unavailable.
     pub actions: Result<String, String>,
     /// The notes, in the order of [`Note::ALL`], each possibly damaged.
-    pub notes: [Result<Vec<u8>, Damage>; 2],
+    pub notes: [Result<Vec<u8>, Damage>; Note::ALL.len()],
     /// What the redo slices held, for [`super::Backlog::resumed`].
     pub loose: Changes,
     /// What `pages` holds, for [`super::Backlog::resumed`].
@@ -167,7 +169,7 @@ impl Stored {
             lists: checkpoint.disks.into_iter().map(|disk| disk.pages).collect(),
             head: checkpoint.head,
             actions: Ok(String::new()),
-            notes: [Ok(Vec::new()), Ok(Vec::new())],
+            notes: Note::ALL.map(|_| Ok(Vec::new())),
             loose: Changes::default(),
         }
     }

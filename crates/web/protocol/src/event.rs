@@ -102,7 +102,7 @@ pub struct Booted {
 pub enum Opening {
     /// At its beginning. Its [`RunKind`] says what it is.
     New,
-    /// From IndexedDB: every server boots from its own disk.
+    /// From IndexedDB.
     Recovered(Recovery),
     /// The user's cluster, as it was left.
     Resumed,
@@ -121,7 +121,7 @@ pub enum Opening {
         /// What its sender added.
         caption: Caption,
     },
-    /// From a file, in memory: every server boots from its own disk.
+    /// From a file, in memory.
     File(Recovery),
     /// From data directories, in memory and paused.
     Directories(Booted),
@@ -143,9 +143,23 @@ impl Opening {
     }
 }
 
+/// How a stored run has come back.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Reopening {
+    /// Every server boots from its own disk, after the last action.
+    #[default]
+    Restarted,
+    /// It has later steps, so it was replayed. It is paused where the user left it.
+    Replayed,
+    /// That replay was not possible or was cancelled, so the servers boot before the later steps.
+    RestartedEarly,
+}
+
 /// A summary of a stored session at the time it was opened.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recovery {
+    /// How it has come back.
+    pub reopening: Reopening,
     /// Servers that boot.
     pub servers: u32,
     /// The virtual time of the last write batch, in nanoseconds.

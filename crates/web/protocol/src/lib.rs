@@ -45,7 +45,7 @@ pub use caption::Caption;
 pub use command::{Command, Move, ROWS_MAX, RequestId, Selection};
 pub use crash_test::{CrashTestAct, CrashTestLink};
 pub use envelope::{Envelope, RunId, Target};
-pub use event::{Booted, ConsoleLine, Event, Opening, Recovery, Usage};
+pub use event::{Booted, ConsoleLine, Event, Opening, Recovery, Reopening, Usage};
 pub use frame::{Frame, FrameError, Playback, Span};
 pub use kind::{Rules, RunKind, Saved, Source};
 pub use limit::{Limit, TooLarge};

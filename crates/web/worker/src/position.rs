@@ -2,6 +2,7 @@
 //!
 //! Real time is never a [`Time`]: it is a number of nanoseconds, in a name that ends with `_ns`.
 
+use serde::{Deserialize, Serialize};
 use sim::world::World;
 use sim_tools::stages::Stage;
 use sim_tools::timeline::Wanted;
@@ -13,6 +14,15 @@ pub struct EventId(pub u64);
 /// Simulated nanoseconds since the start of the run. Several events can share a time.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Time(pub u64);
+
+/// What the user sees of a run. Saved clusters store it with postcard.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub(crate) struct Moment {
+    pub(crate) event: u64,
+    pub(crate) clock_ns: u64,
+    /// The open step, and the [place](Stage::place) of its displayed stage.
+    pub(crate) stage: Option<(usize, usize)>,
+}
 
 impl EventId {
     pub(crate) fn plus(self, events: u64) -> EventId {

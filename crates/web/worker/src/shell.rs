@@ -19,6 +19,7 @@ mod files;
 mod home;
 mod loading;
 mod opening;
+mod replay;
 mod stored;
 mod unsaved;
 
@@ -92,6 +93,8 @@ struct Shell {
     is_embedded: Cell<bool>,
     /// As in [`Command::Tab`].
     has_stopped: Cell<bool>,
+    /// Whether a replay was given up for a command that has yet to open another run.
+    owes_run: Cell<bool>,
     is_resting: Cell<bool>,
     is_changing: Cell<bool>,
     is_timed: Cell<bool>,
@@ -118,6 +121,7 @@ impl Shell {
             tabs: RefCell::default(),
             is_embedded: Cell::new(false),
             has_stopped: Cell::new(false),
+            owes_run: Cell::new(false),
             is_resting: Cell::new(false),
             is_changing: Cell::new(false),
             is_timed: Cell::new(false),
@@ -272,6 +276,7 @@ impl Shell {
     #[expect(clippy::wildcard_enum_match_arm, reason = "all others are about a session")]
     async fn change(self: &Rc<Self>, command: Command) {
         let id = command.id();
+        let must_open = command.leaves_run() && self.owes_run.take() && command != Command::Leave;
         let opening: CommandFuture<'_> = match command {
             Command::Hello => Box::pin(self.hello()),
             Command::Welcome => Box::pin(self.welcome()),
@@ -301,6 +306,10 @@ impl Shell {
             }
         };
         let result = opening.await;
+        // The command has failed, or was only about the list of saved clusters.
+        if must_open && !self.owes_run.get() && self.session.borrow().is_none() {
+            self.return_next();
+        }
         if let Some(id) = id {
             self.reply(id, result);
         }

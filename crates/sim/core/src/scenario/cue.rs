@@ -196,13 +196,7 @@ impl OnStep {
         if !words.peek().is_some_and(is_stage) {
             return Ok(OnStep::Time);
         }
-        let expected = text!("a stage, such as `synced`");
-        let word = words.expect(expected)?;
-        StageName::all().find(|name| name.word() == word.text).map(OnStep::Stage).ok_or_else(|| {
-            let known: Vec<String> = StageName::all().map(StageName::word).collect();
-            word.problem(text!("unknown stage"), expected)
-                .suggest(&word.text, known.iter().map(String::as_str))
-        })
+        super::remark::stage(words).map(OnStep::Stage)
     }
 }
 

@@ -388,6 +388,7 @@ impl Reader {
                 return Err(Problem::new(column, text!("`try` takes no cue"), expected));
             }
             Remark::Reason(answer, _) => self.check_reason(answer, column)?,
+            Remark::Stage(_) => self.check_stage(now_ns, &cue, column)?,
             Remark::Note(_) | Remark::Ask(_) | Remark::Meanwhile(_) | Remark::Try(_) => {}
         }
         let is_long = |text: &String| text.chars().count() > NoteText::CHARS_MAX;
@@ -408,6 +409,18 @@ impl Reader {
             return Err(Problem::new(column, what, text!("one question at a time")));
         }
         Ok(Statement::Say(now_ns, Box::new(cue), remark))
+    }
+
+    /// Checks that an `at` line is just below a fault, and has its time.
+    fn check_stage(&self, now_ns: u64, cue: &Cue, column: u32) -> Result<(), Problem> {
+        let above = self.lines.last().map(|line| &line.statement);
+        if cue.is_empty()
+            && matches!(above, Some(Statement::At(at_ns, Action::Fault(_))) if *at_ns == now_ns)
+        {
+            return Ok(());
+        }
+        let expected = text!("`at` just below a fault, with no other time and no cue");
+        Err(Problem::new(column, text!("misplaced `at` line"), expected))
     }
 
     /// Checks that the last step is a question with this answer.
@@ -480,6 +493,8 @@ impl fmt::Display for Statement {
         match self {
             Statement::Comment(text) => write_comment(f, text),
             Statement::At(at_ns, action) => write!(f, "{:<7} {action}", print_time(*at_ns)),
+            // Without a time, the line follows its fault to another time.
+            Statement::Say(_, _, remark @ Remark::Stage(_)) => write!(f, "{:<7} {remark}", ""),
             Statement::Say(at_ns, cue, remark) => {
                 write!(f, "{:<7} {cue}{remark}", print_time(*at_ns))
             }

@@ -5,6 +5,7 @@
 //! - `reason yes 'Its log is behind.'` follows a question, and explains one of its answers.
 //! - `meanwhile 'n2 asks for votes.'` is shown until the next note or question is due.
 //! - `try 'Crash n2.' 'Writes go on.'` follows a step, and offers a task in the workbench with its result.
+//! - `at written` follows a fault, and names the stage of the previous command at which it was made.
 
 use std::fmt;
 
@@ -13,7 +14,7 @@ use serde::Serialize;
 
 use super::error::Problem;
 use super::word::{Words, quoted};
-use crate::view::{NoteText, TryView};
+use crate::view::{NoteText, StageName, TryView};
 
 const ANSWERS_MAX: usize = NoteText::ANSWERS_MAX;
 /// The prefix of the final argument, which gives the correct answer.
@@ -32,6 +33,8 @@ pub enum Remark {
     Reason(String, String),
     /// A task that the preceding step offers.
     Try(TryView),
+    /// The stage at which the preceding fault was made. An edit of the run keeps the fault at that stage.
+    Stage(StageName),
 }
 
 /// A multiple-choice question that asks the user for a prediction.
@@ -68,7 +71,7 @@ impl Remark {
             Remark::Ask(Question { text, answers, right }) => {
                 Some(NoteText { text, answers, right })
             }
-            Remark::Meanwhile(_) | Remark::Reason(..) | Remark::Try(_) => None,
+            Remark::Meanwhile(_) | Remark::Reason(..) | Remark::Try(_) | Remark::Stage(_) => None,
         }
     }
 
@@ -88,6 +91,10 @@ impl Remark {
             let task = words.expect(text!("a task in quotes and its result"))?.text;
             return sentence(words).map(|result| Some(Remark::Try(TryView { task, result })));
         }
+        if words.take_if("at") {
+            let stage = stage(words)?;
+            return words.finish().map(|()| Some(Remark::Stage(stage)));
+        }
         if !words.take_if("ask") {
             return Ok(None);
         }
@@ -102,6 +109,17 @@ pub(super) fn sentence(words: &mut Words) -> Result<String, Problem> {
         text.extend([" ", &word.text]);
     }
     Ok(text)
+}
+
+/// Parses the name of a stage.
+pub(super) fn stage(words: &mut Words) -> Result<StageName, Problem> {
+    let expected = text!("a stage, such as `synced`");
+    let word = words.expect(expected)?;
+    StageName::all().find(|name| name.word() == word.text).ok_or_else(|| {
+        let known: Vec<String> = StageName::all().map(StageName::word).collect();
+        word.problem(text!("unknown stage"), expected)
+            .suggest(&word.text, known.iter().map(String::as_str))
+    })
 }
 
 impl Question {
@@ -141,6 +159,7 @@ impl fmt::Display for Remark {
             Remark::Try(TryView { task, result }) => {
                 write!(f, "try {} {}", quoted(task), quoted(result))
             }
+            Remark::Stage(stage) => write!(f, "at {}", stage.word()),
             Remark::Ask(Question { text, answers, right }) => {
                 write!(f, "ask {}", quoted(text))?;
                 answers.iter().try_for_each(|answer| write!(f, " {}", quoted(answer)))?;

@@ -13,7 +13,7 @@ use sim::world::World;
 use super::group::line_times;
 use super::notes::Notes;
 use super::what_if::Template;
-use super::{Group, Groups};
+use super::{FaultStages, Group, Groups};
 
 /// Identifies a step by its first line, also after other lines have been added before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -35,6 +35,9 @@ pub struct Commentary {
     pub(super) original_cluster: Option<String>,
     /// The branch with that original.
     pub original_branch: Option<BranchId>,
+    /// The stages at which faults were made. They are stored beside the other fields.
+    #[serde(skip)]
+    pub stages: FaultStages,
 }
 
 impl Commentary {
@@ -96,6 +99,9 @@ impl Commentary {
     pub fn keep_lines_of(&mut self, world: &World) {
         let times = line_times(world);
         self.notes.retain(|key, _| times.contains(&key.at_ns));
+        self.stages.made_at.retain(|key, _| times.contains(&key.at_ns));
+        self.stages.gone.retain(|key, _| times.contains(&key.at_ns));
+        self.stages.unnamed.retain(|at_ns| times.contains(at_ns));
         self.templates.retain(|template| template.key.is_none_or(|key| times.contains(&key.at_ns)));
     }
 }

@@ -69,6 +69,18 @@ fn will_end(world: &World) -> bool {
         || world.clients().workloads().any(|running| is_finite(&running.load))
 }
 
+/// Returns how far a forecast goes at least, given the times of the last line and of the `end` line.
+fn until_ns(last_ns: u64, end_ns: u64) -> u64 {
+    if end_ns > last_ns { end_ns } else { last_ns + AFTERMATH_NS }
+}
+
+/// Whether a world that has run all its lines has yet to reach the end of their forecast.
+pub fn is_unfinished(world: &World, end_ns: u64) -> bool {
+    let Some(last) = world.recorded_lines().last() else { return false };
+    let until_ns = until_ns(timed(last).0, end_ns);
+    world.next_event_ns().is_some_and(|next_ns| next_ns <= until_ns) || will_end(world)
+}
+
 impl Steps {
     /// Whether [`Steps::look_ahead`] has something to do. `end_ns` is the time of the scenario's `end` line, or 0.
     pub fn is_looking_ahead(&self, timeline: &Timeline, end_ns: u64) -> bool {
@@ -120,10 +132,8 @@ impl Steps {
     /// Returns how far to look ahead. The user's own actions get their outcomes as they play.
     fn horizon_ns(&self, timeline: &Timeline, end_ns: u64) -> Option<u64> {
         let (world, last_ns) = (timeline.newest(), timed(self.lines.last()?).0);
-        // Only the first branch comes back from a reload as the user's running cluster.
-        let is_reloaded = timeline.branch().id == BranchId(0) && timeline.branch().resumed() > 0;
-        let is_replay = self.looks_past_end || world.is_scripted() && !is_reloaded;
-        let until_ns = if end_ns > last_ns { end_ns } else { last_ns + AFTERMATH_NS };
+        let is_replay = self.looks_past_end || timeline.is_replay();
+        let until_ns = until_ns(last_ns, end_ns);
         let is_ahead = world.next_event_ns().is_some_and(|next_ns| next_ns <= until_ns);
         let has_lines = || world.scheduled_actions().any(|(at_ns, _)| at_ns > world.now_ns() + 1);
         (is_ahead && (is_replay || has_lines())).then_some(until_ns)

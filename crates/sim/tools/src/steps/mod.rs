@@ -10,6 +10,7 @@
 //! A [`Commentary`] adds notes to the steps. A [`WhatIf`] changes one step, and replays the run.
 
 mod commentary;
+mod fault_stages;
 mod forecast;
 mod group;
 mod later;
@@ -31,7 +32,9 @@ use sim::world::World;
 
 pub use self::commentary::Commentary;
 use self::commentary::StepKey;
+pub use self::fault_stages::FaultStages;
 use self::forecast::Forecast;
+pub use self::forecast::is_unfinished;
 pub use self::group::{Group, Groups};
 pub use self::notes::{NoteLine, Placed};
 pub use self::settings_form::settings;

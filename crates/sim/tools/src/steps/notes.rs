@@ -22,14 +22,19 @@ const MARK: u8 = 0xff;
 pub(super) struct Notes(pub(super) Vec<Note>);
 
 impl Notes {
-    /// Returns the notes that have a text. They may come from a link, so each is made valid as a line of a scenario.
+    /// Returns the notes that have a text.
     pub(super) fn written(&self) -> Option<Notes> {
+        self.those(|words| !words.text.is_empty())
+    }
+
+    /// Returns some notes. They may come from a link, so each is made valid as a line of a scenario.
+    fn those(&self, is_kept: fn(&NoteText) -> bool) -> Option<Notes> {
         let within = |note: &Note| Note {
             look: note.look.clone().filter(is_valid),
             words: note.words.within_limits(),
             ..note.clone()
         };
-        let notes = self.0.iter().map(within).filter(|note| !note.words.text.is_empty());
+        let notes = self.0.iter().map(within).filter(|note| is_kept(&note.words));
         Some(Notes(notes.collect())).filter(|notes| !notes.0.is_empty())
     }
 
@@ -139,6 +144,7 @@ impl NoteLine {
         let has_step =
             scenario.lines.iter().any(|line| matches!(line.statement, Statement::At(..)));
         scenario.lines.iter().any(|line| match &line.statement {
+            Statement::Say(_, _, Remark::Stage(_)) => false,
             Statement::Say(_, cue, remark) => !has_step || read(cue, remark).is_none(),
             Statement::Comment(text) => !is_translation(text),
             Statement::At(..) | Statement::AtEnd(_) | Statement::End(_) => false,
@@ -182,7 +188,7 @@ fn read(cue: &Cue, remark: &Remark) -> Option<Note> {
     matches!(line.statement, Statement::Say(_, again, _) if *again == *cue).then_some(note)
 }
 
-fn key_after(above: Option<StepKey>, at_ns: u64) -> StepKey {
+pub(super) fn key_after(above: Option<StepKey>, at_ns: u64) -> StepKey {
     let rank = above.filter(|above| above.at_ns == at_ns).map_or(0, |above| above.rank + 1);
     StepKey { at_ns, rank }
 }
@@ -258,9 +264,12 @@ impl Commentary {
         }
     }
 
-    /// Forgets the notes without a text.
+    /// Forgets the notes that have neither a text nor an answer.
     pub fn drop_empty_notes(&mut self) {
-        let notes = self.notes.iter().filter_map(|(key, notes)| Some((*key, notes.written()?)));
+        let is_typed =
+            |words: &NoteText| words.answers.iter().chain([&words.text]).any(|it| !it.is_empty());
+        let notes =
+            self.notes.iter().filter_map(|(key, notes)| Some((*key, notes.those(is_typed)?)));
         self.notes = notes.collect();
     }
 

@@ -55,7 +55,7 @@ pub struct History {
     /// The same for the replay from before the resume, which counts its own.
     recalled_violations: usize,
     /// The event at which the run was resumed, if it was.
-    resumed: u64,
+    pub(super) resumed: u64,
     /// The first event of an edit that has taken over the earlier checkpoints of its original, or 0.
     pub(super) diverged: u64,
     /// The world of the resume, unless the replay of the past is known to arrive at it. Later events replay from it.

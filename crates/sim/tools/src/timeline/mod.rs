@@ -146,6 +146,13 @@ impl Timeline {
         self.earlier.is_some()
     }
 
+    /// Whether the current branch replays a scenario, in which the user has not acted.
+    pub fn is_replay(&self) -> bool {
+        // Only the first branch comes back from a reload as the user's running cluster.
+        let is_reloaded = self.branch().id == BranchId(0) && self.branch().resumed() > 0;
+        self.newest().is_scripted() && !is_reloaded
+    }
+
     /// Returns all branches in creation order.
     pub fn branches(&self) -> &[Branch] {
         &self.branches
@@ -458,6 +465,12 @@ impl Timeline {
             (self.on, self.earlier) = (place, None);
         }
         place.is_some()
+    }
+
+    /// Makes the lines so far the user's own actions, as in a resumed run.
+    pub fn count_as_resumed(&mut self) {
+        let Branch { newest, history, .. } = &mut self.branches[self.on];
+        history.resumed = newest.event();
     }
 
     /// Restores the current branch's name and starting event.

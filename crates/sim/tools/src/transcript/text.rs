@@ -263,7 +263,9 @@ fn remark(remark: &Remark) -> Option<String> {
             let right = right.map_or_else(String::new, |place| format!(" {}", answers[place]));
             format!("# {text} ({}){right}", answers.join(", "))
         }
-        Remark::Meanwhile(_) | Remark::Reason(..) | Remark::Try(_) => return None,
+        Remark::Meanwhile(_) | Remark::Reason(..) | Remark::Try(_) | Remark::Stage(_) => {
+            return None;
+        }
     })
 }
 

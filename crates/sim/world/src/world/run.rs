@@ -13,7 +13,9 @@ use crate::invariant::Invariant;
 use crate::judge::Judgement;
 use crate::machine::Machine;
 use crate::network::Network;
-use crate::scenario::{Action, ClusterSpec, Expected, FaultNames, Line, Scenario, Statement};
+use crate::scenario::{
+    Action, ClusterSpec, Expectation, Expected, FaultNames, Line, Scenario, Statement,
+};
 use crate::series::{Meter, Series, Table};
 use crate::trace::{Mark, Trace};
 use crate::trails::Trails;
@@ -354,6 +356,17 @@ impl World {
             .actions()
             .filter(|(_, one)| one.line > 0 && !matches!(one.action, Action::Expect(_)));
         lines.map(|(at_ns, one)| (at_ns, &one.action))
+    }
+
+    /// Lists the untimed expectations of the initial scenario.
+    pub fn final_expectations(&self) -> impl Iterator<Item = &Expectation> {
+        self.tail.iter().filter_map(|line| {
+            if let Statement::AtEnd(expectation) = &line.statement {
+                Some(expectation)
+            } else {
+                None
+            }
+        })
     }
 
     /// Returns the total number of actions that have run.

@@ -8,11 +8,13 @@ use super::narration::Narration;
 use super::{World, checks_of};
 use crate::base::Node;
 use crate::client::Clients;
+use crate::fault::Reload;
 use crate::head::{FORMAT, Head, HeadError, Outline};
 use crate::host::Host;
 use crate::machine::{Effects, Machine};
 use crate::network::Network;
-use crate::queue::{Due, Queue};
+use crate::queue::{Due, Queue, Scheduled};
+use crate::scenario::{Action, Fault};
 use crate::series::Meter;
 use crate::trace::Trace;
 use crate::trails::Trails;
@@ -63,8 +65,8 @@ impl World {
         self.machines.iter_mut().map(|machine| &mut machine.disk).chain(&mut self.host.disk)
     }
 
-    /// Restores a world from its metadata and its disks, in the order of [`World::disks`]. All machines are off, and the first action
-    /// must be `reload`.
+    /// Restores a world from its metadata and its disks, in the order of [`World::disks`]. All machines are off,
+    /// until [`World::reload_resumed`].
     pub fn resume(head: Head, mut disks: Vec<Disk>) -> Result<World, HeadError> {
         let has_host = disks.len() == head.machines.len() + 1;
         let host = Host::new(disks.pop_if(|_| has_host)).ok_or(HeadError::Malformed)?;
@@ -124,5 +126,15 @@ impl World {
             tail: [].into(),
             spec: Arc::new(spec),
         })
+    }
+
+    /// Runs the `reload` action in a resumed world. Another action of the same nanosecond comes after it, because that
+    /// action would find the machines off, and a replay would not.
+    pub fn reload_resumed(&mut self) {
+        let at_ns = if self.event == 0 { 0 } else { self.now_ns + 1 };
+        let action = Action::Fault(Fault::Reload(Reload));
+        self.queue.push_first(at_ns, Scheduled { id: self.next_action, line: 0, action });
+        self.next_action += 1;
+        self.step();
     }
 }

@@ -120,6 +120,7 @@ impl Reader {
                 self.meanwhile = Some((at_ns, text.clone()));
                 return;
             }
+            Remark::Stage(_) => return,
             Remark::Try(task) => {
                 return self
                     .stops

@@ -237,6 +237,7 @@ fn every_text_fits_its_place_on_the_screen() {
                 Remark::Note(text) => vec![(text, 150)],
                 Remark::Meanwhile(text) => vec![(text, 80)],
                 Remark::Reason(_, text) => vec![(text, 110)],
+                Remark::Stage(_) => Vec::new(),
                 Remark::Try(one) => vec![(&one.task, 150), (&one.result, 200)],
                 Remark::Ask(Question { text, answers, .. }) => {
                     answers.iter().map(|answer| (answer, 30)).chain([(text, 110)]).collect()

@@ -1,7 +1,7 @@
 //! The user's work that a reload would end, and the notices about where the user's work is.
 
 use sim_view::timeline::BranchId;
-use web_protocol::{Opening, Unsaved};
+use web_protocol::{Opening, Reopening, Unsaved};
 
 use super::layout::{Layout, Origin};
 use super::page::Page;
@@ -48,7 +48,9 @@ impl Page {
     pub(super) fn note_unsaved(&mut self, unsaved: Unsaved) {
         let is_plain = match &self.opening {
             Some(Opening::Link { differs, .. }) => !differs,
-            Some(Opening::File(recovery)) => recovery.damaged.is_empty(),
+            Some(Opening::File(recovery)) => {
+                recovery.damaged.is_empty() && recovery.reopening != Reopening::RestartedEarly
+            }
             _ => false,
         };
         self.opening.take_if(|_| is_plain && unsaved.is_open);

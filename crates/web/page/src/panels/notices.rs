@@ -11,7 +11,7 @@ use crate::model::page::{Page, PageEvent};
 use crate::model::view_model::ViewModel;
 use crate::panels::text::{ToHtml as _, with_code};
 use crate::words;
-use web_protocol::{Command, MemoryReason, Opening, Request, StorageStatus};
+use web_protocol::{Command, MemoryReason, Opening, Reopening, Request, StorageStatus};
 
 use super::focus::use_kept_focus;
 use super::notice::{Button, Notice, Tone};
@@ -124,7 +124,9 @@ fn opening(actions: &Actions, opening: &Opening, page: &Page) -> Html {
     let tone = match opening {
         Opening::LinkRefused { .. } => Tone::Broken,
         Opening::Recovered(recovery) | Opening::File(recovery)
-            if recovery.damaged.is_empty() && !recovery.is_taken_over =>
+            if recovery.damaged.is_empty()
+                && !recovery.is_taken_over
+                && recovery.reopening != Reopening::RestartedEarly =>
         {
             Tone::Agreed
         }

@@ -2,7 +2,7 @@
 
 use phrase::{Text, text};
 
-use web_protocol::{MemoryReason, Opening, Recovery, RunKind, StorageStatus};
+use web_protocol::{MemoryReason, Opening, Recovery, Reopening, RunKind, StorageStatus};
 
 use super::quantity::time;
 use super::{LIVE, sentences};
@@ -133,6 +133,13 @@ pub(crate) fn opening(opening: &Opening, kind: RunKind) -> Option<String> {
 }
 
 fn recovered(recovery: &Recovery) -> String {
+    let damaged = recovery.damaged.iter().map(|damage| said!("Damaged: {damage}."));
+    if recovery.reopening == Reopening::Replayed {
+        let said = said!(
+            "This run has later steps, so it is paused where you left it. No server has lost power."
+        );
+        return sentences(&[said].into_iter().chain(damaged).collect::<Vec<_>>());
+    }
     let at = time(recovery.now_ns);
     let mut said = vec![match recovery.servers {
         1 => said!("The server restarts from its own disk, as of {at}."),
@@ -143,7 +150,12 @@ fn recovered(recovery: &Recovery) -> String {
     } else if recovery.damaged.is_empty() {
         said.push(said!("No acknowledged write is lost."));
     }
-    said.extend(recovery.damaged.iter().map(|damage| said!("Damaged: {damage}.")));
+    if recovery.reopening == Reopening::RestartedEarly {
+        said.push(said!(
+            "The run was not replayed to that moment, so its later steps follow this restart."
+        ));
+    }
+    said.extend(damaged);
     if recovery.is_taken_over {
         said.push(said!(
             "An earlier version of Quorarium saved them. Loads, watches, faults and clocks end here, and this run cannot be shared as a link."

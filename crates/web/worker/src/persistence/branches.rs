@@ -16,8 +16,9 @@ use sim::head::Head;
 use sim::scenario::Scenario;
 use sim::world::World;
 use sim_tools::timeline::{Branch, BranchId, Curves, MAIN, Timeline};
+use web_store::Note;
 
-use super::revive::{reload, remember};
+use super::revive::remember;
 use crate::run::Run;
 
 /// The limit for the disks of all images, which are written again whenever the list of branches changes.
@@ -106,11 +107,15 @@ pub(crate) fn lacks_room_for_branch(timeline: &Timeline) -> bool {
 }
 
 /// Encodes the journal of the current branch and of the encoded branches, in their order.
-pub(super) fn encode_journal(run: &Run, omitted: &[BranchId]) -> Vec<u8> {
+pub(super) fn encode_journal(run: &Run, omitted: &[BranchId]) -> [(Note, Vec<u8>); 2] {
     let on = run.branch();
     let all = run.timeline().branches().iter().map(|branch| branch.id);
     let others = all.filter(|id| *id != on && !omitted.contains(id));
-    run.journal.encode(&std::iter::once(on).chain(others).collect::<Vec<_>>())
+    let branches: Vec<_> = std::iter::once(on).chain(others).collect();
+    [
+        (Note::Console, run.journal.encode_transcript(&branches)),
+        (Note::Steps, run.journal.encode_steps(&branches)),
+    ]
 }
 
 /// Restores the stored branches, and returns whether all could be decoded.
@@ -166,7 +171,7 @@ impl Image {
         let mut world =
             World::resume(Head::decode(&self.head).ok()?, disks.collect::<Option<_>>()?).ok()?;
         remember(&mut world, &self.actions.join("\n"));
-        reload(&mut world);
+        world.reload_resumed();
         Some(world)
     }
 }

@@ -16,6 +16,7 @@ use web_protocol::{Answer, RequestId, StorageStatus};
 use web_store::{Address, Backlog, Changes, Head, Note, Page, Slice, Source};
 
 use super::branches::{IMAGE_BYTES_MAX, encode_for_file, encode_journal, encode_within};
+use super::revive::encode_bookmark;
 use crate::reply::Reply;
 use crate::run::Run;
 
@@ -207,6 +208,7 @@ impl Keeper {
     /// Collects the world's changes.
     fn observe(&mut self, run: &mut Run) {
         self.lag = if run.player().is_seeking() { Lag::SEEK } else { Lag::USUAL };
+        self.backlog.note(Note::Bookmark, encode_bookmark(run));
         let world = run.timeline_mut().newest_mut();
         let mut changes = Changes::default();
         for (number, disk) in (0..self.disks).zip(world.disks_mut()) {
@@ -336,7 +338,9 @@ impl Keeper {
     }
 
     pub(super) fn note_journal(&mut self, run: &Run) {
-        self.backlog.note(Note::Console, encode_journal(run, &self.omitted));
+        for (note, bytes) in encode_journal(run, &self.omitted) {
+            self.backlog.note(note, bytes);
+        }
     }
 
     pub(super) fn omitted_branches(&self) -> &[BranchId] {
@@ -363,12 +367,15 @@ impl Keeper {
 /// Returns the one slice of a session's file.
 pub(crate) fn file_slice(run: &mut Run) -> Result<Slice, Phrase> {
     let branches = encode_for_file(run.timeline())?;
-    let lines = encode_journal(run, &[]);
-    let world = run.timeline_mut().newest_mut();
-    world.settle();
+    let journal = encode_journal(run, &[]);
+    run.timeline_mut().newest_mut().settle();
+    let world = run.world();
     let mut backlog = whole(0, world);
+    backlog.note(Note::Bookmark, encode_bookmark(run));
     backlog.note(Note::Branches, branches);
-    backlog.note(Note::Console, lines);
+    for (note, bytes) in journal {
+        backlog.note(note, bytes);
+    }
     for line in world.recorded_lines() {
         backlog.recorded(&line.to_string());
     }

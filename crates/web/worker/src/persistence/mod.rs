@@ -9,7 +9,7 @@
 //!   therefore writes everything again.
 //! - A store that fails halts the run, until the user tries again or goes on in memory. Nothing is dropped meanwhile.
 //! - The run's [kind](web_protocol::RunKind) decides whether a change saves it as a copy (`unsaved`).
-//! - A stored run comes back as after a power failure (`revive`).
+//! - A stored run comes back as after a power failure, unless it has later steps (`revive`).
 
 mod branches;
 mod keeper;
@@ -27,7 +27,7 @@ use web_store::{Slice, StoreError};
 pub(crate) use self::branches::lacks_room_for_branch;
 pub use self::keeper::Keeper;
 pub(crate) use self::keeper::{Released, file_slice};
-pub use self::revive::{ReviveError, Revived, revive};
+pub use self::revive::{ReviveError, Revived, StoredRun, revive};
 use self::unsaved::AtRisk;
 pub use self::unsaved::Changes;
 use crate::reply::Reply;

@@ -112,7 +112,7 @@ impl Growth {
 /// Returns the world that the next event changes, unless it replays what has fitted before.
 fn growing_world(player: &Player) -> Option<&World> {
     match player.goal() {
-        Some(Goal::Branch(..)) => None,
+        Some(Goal::Branch(..) | Goal::Stored) => None,
         Some(Goal::Edit(rerun)) => rerun.what_if.world(),
         Some(_) | None => (!player.is_earlier()).then(|| player.shown()),
     }

@@ -12,7 +12,7 @@ use web_protocol::{RUN_EVENTS_MAX, RequestId};
 
 use super::mode::Mode;
 use super::{Player, Rerun};
-use crate::position::{EventId, Position as _, Time};
+use crate::position::{EventId, Moment, Position as _, Time};
 
 /// A seek for what happens next gives up after this much simulated time.
 const QUIET_NS: u64 = 60 * SECOND_NS;
@@ -41,6 +41,10 @@ pub(crate) enum Goal {
     Rest,
     /// Replaying a stored branch instead of the displayed world, and opening it, at a step if there is one.
     Branch(BranchId, Option<usize>),
+    /// Replaying a stored run up to its latest event.
+    Stored,
+    /// Showing what the user saw when the run was stored.
+    Moment(Moment),
     /// Replaying a change instead of the displayed world, and opening its run.
     Edit(Box<Rerun>),
 }
@@ -116,6 +120,15 @@ impl Player {
     /// look like a loss of data.
     pub(crate) fn pictured(&self) -> &World {
         if matches!(self.goal(), Some(Goal::Undo)) { self.timeline.newest() } else { self.shown() }
+    }
+
+    /// Returns the displayed world and the clock. During a seek, they are those that cancelling it would show.
+    pub(crate) fn position_before_seek(&self) -> (&World, Time) {
+        let Some(Seek { departure, .. }) = self.mode.seek() else {
+            return (self.shown(), self.clock());
+        };
+        let world = departure.earlier.as_ref().unwrap_or(self.timeline.newest());
+        (world, departure.clock.max(world.time()))
     }
 
     // ---- starting ----
@@ -213,6 +226,8 @@ impl Player {
             | Goal::SteadyLoad
             | Goal::Rest
             | Goal::Branch(..)
+            | Goal::Stored
+            | Goal::Moment(_)
             | Goal::Edit(_) => false,
         };
         !is_early && seek.target.is_ahead_in_replay(self.shown(), self.timeline.newest())

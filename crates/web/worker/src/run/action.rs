@@ -101,6 +101,7 @@ impl Run {
         let original = self.unfinished_original();
         let ahead = self.list.lines_ahead(&self.player);
         let opened = self.list.opened();
+        let stage = self.list.stage_in_progress(&self.player);
         let actions = self.world().action_count();
         let result = act(self);
         if self.world().action_count() != actions || !self.list.planned().is_empty() {
@@ -108,6 +109,10 @@ impl Run {
         }
         if self.list.opened() == opened {
             return (result, false);
+        }
+        if let Some(stage) = stage {
+            let step = self.list.current(&self.player);
+            self.journal.commentary_mut(self.branch()).note_stage(self.list.steps(), step, stage);
         }
         // The lines of a link or an edit stay scheduled.
         let is_dropped = |line: &PlannedLine| {

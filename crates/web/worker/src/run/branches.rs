@@ -1,7 +1,7 @@
 //! Starts, opens, renames and deletes branches, and keeps the original of a changed scenario as a branch.
 //!
-//! An action or a reload in the middle of a scenario can change its later outcomes, as an edit does. So each keeps the
-//! original too.
+//! An action or a power failure in the middle of a scenario can change its later outcomes, as an edit does. So each
+//! keeps the original too.
 
 use ordered::Set;
 use phrase::say;
@@ -18,8 +18,6 @@ use crate::reply::refusal;
 
 /// Maximum length of a branch name in characters.
 const BRANCH_NAME_MAX: usize = 60;
-/// The most events that run ahead at once. The worker does nothing else meanwhile.
-const AHEAD_EVENTS_MAX: u64 = 50_000;
 
 /// A scenario whose later lines have yet to run, at the point where it is interrupted.
 pub(crate) struct Original {
@@ -90,7 +88,6 @@ impl Run {
             self.leave_branch();
             self.player.reset_clock();
             if let Some((_, Goal::Branch(_, Some(step)))) = ended {
-                self.run_to_last_stage();
                 self.go_to_nearest_step(step);
             } else if self.world().event() == self.timeline().branch().first().event() {
                 // A branch that was stored as disks has no running server yet.
@@ -170,7 +167,7 @@ impl Run {
     /// Whether the user reads the steps of a scenario or a link, and has not changed this branch.
     pub(super) fn is_original(&self) -> bool {
         let is_read = self.screen.selection.is_by_hand && self.has_list() && !self.is_narrated();
-        let is_unchanged = self.world().is_scripted()
+        let is_unchanged = self.timeline().is_replay()
             && self.list.planned().is_empty()
             && !self.commentary().is_edit();
         self.console.shows_scenario() && is_read && is_unchanged
@@ -196,34 +193,6 @@ impl Run {
             if branch == own || commentary.original_branch == Some(own) {
                 commentary.set_original(id, &scenario.cluster);
             }
-        }
-    }
-
-    /// Runs a scenario to its last stage, and keeps the displayed time. The store has the latest world, so a reload
-    /// then comes after the last step.
-    pub(super) fn run_to_last_stage(&mut self) {
-        let shown = self.shown().clone();
-        let limit = self.world().event_id().plus(AHEAD_EVENTS_MAX);
-        self.timeline_mut().look_at_newest();
-        self.run_while(&|world| world.event_id() < limit && world.has_action_due(u64::MAX));
-        self.update_steps();
-        if self.world().event_id() < limit
-            && let Some(last) = self.list.steps().count().checked_sub(1)
-            && let Some(last) = self.list.steps().narrate(self.timeline(), last, None)
-        {
-            self.run_while(&|world| world.event() < last.end.0);
-        }
-        if shown.event() < self.world().event() {
-            self.timeline_mut().look_at(shown);
-        }
-    }
-
-    fn run_while(&mut self, goes_on: &dyn Fn(&World) -> bool) {
-        while goes_on(self.world())
-            && self.exceeded_limit().is_none()
-            && self.timeline_mut().step().is_some()
-        {
-            self.console.follow_scenario(self.player.timeline(), &mut self.journal);
         }
     }
 

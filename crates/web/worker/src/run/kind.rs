@@ -7,7 +7,7 @@ use phrase::{Phrase, Say as _, say, text};
 use sim::scenario::{Action, Line, Move, Scenario, Statement};
 use sim::world::World;
 use sim_tools::challenge;
-use sim_tools::steps::{Groups, NoteLine};
+use sim_tools::steps::{FaultStages, Groups, NoteLine};
 use sim_tools::timeline::Branch;
 use terminal::exercise;
 use web_protocol::{Answer, ExerciseAct, Refusal, RequestId, RunKind, Speed};
@@ -53,9 +53,11 @@ impl Run {
             Some(challenge) => Run::of_moves(scenario, challenge.moves.clone(), false, false),
             None => {
                 let mut silent = scenario.clone();
+                let stages = FaultStages::take_all(&mut silent);
                 let notes = NoteLine::take_all(&mut silent);
                 let mut run = Run::of_scenario(&silent);
                 *run.journal.groups_mut(run.branch()) = groups;
+                run.journal.commentary_mut(run.branch()).stages = stages;
                 run.read_notes(notes);
                 Ok(run)
             }

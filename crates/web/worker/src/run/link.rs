@@ -5,9 +5,9 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
 use phrase::{Phrase, Say as _, say};
 use sim::link::Link;
-use sim::scenario::{Line, Scenario, Statement};
+use sim::scenario::{Action, Line, Scenario, Statement};
 use sim::view::Heading;
-use sim_tools::steps::{Commentary, Group, Groups, NoteLine};
+use sim_tools::steps::{Commentary, FaultStages, Group, Groups, NoteLine};
 use web_protocol::{Answer, Caption, Refusal};
 
 use super::Run;
@@ -30,9 +30,13 @@ impl Run {
         // If the groups cannot be read, each line is a step.
         let bytes = STANDARD_NO_PAD.decode(std::mem::take(&mut caption.groups)).unwrap_or_default();
         let (groups, rest) = postcard::take_from_bytes::<Vec<Group>>(&bytes).unwrap_or_default();
+        let (left_out, rest) = postcard::take_from_bytes::<Commentary>(rest).unwrap_or_default();
+        let stages =
+            postcard::from_bytes(rest).unwrap_or_else(|_| FaultStages::of_released(&groups));
         let mut run = Run::with_groups(&link.scenario, Groups::from(groups))?;
         let commentary = run.journal.commentary_mut(run.branch());
-        commentary.add_linked(&postcard::from_bytes::<Commentary>(rest).unwrap_or_default());
+        commentary.add_linked(&left_out);
+        commentary.stages.add_linked(stages);
         let Heading { title, summary } = caption.heading.clone().unwrap_or_default();
         for (own, sent) in
             [(&mut commentary.heading.title, title), (&mut commentary.heading.summary, summary)]
@@ -79,16 +83,16 @@ impl Run {
 
     fn encode_groups(&self, original: Original) -> String {
         let groups = self.commentary().groups_for_link(self.journal.groups(self.branch()));
-        let groups = groups.as_slice();
         let commentary = match original {
             Original::Omitted => Commentary::default(),
             Original::Included => self.commentary().left_out_for_link(),
         };
-        let bytes = match groups {
-            _ if commentary != Commentary::default() => postcard::to_vec(&(groups, commentary)),
-            [] => return String::new(),
-            _ => postcard::to_vec(groups),
-        };
+        let has_left_out = commentary != Commentary::default();
+        if groups.is_empty() && !has_left_out {
+            return String::new();
+        }
+        let stages = self.commentary().stages_for_link(has_left_out);
+        let bytes = postcard::to_vec(&(groups, commentary, stages));
         STANDARD_NO_PAD.encode(bytes.expect("plain data encodes"))
     }
 
@@ -96,13 +100,7 @@ impl Run {
     pub(super) fn whole_scenario(&self) -> Scenario {
         let mut scenario = self.scenario();
         for planned in self.list.planned() {
-            let is_earlier = |line: &Line| match line.statement {
-                Statement::At(at_ns, _) | Statement::Say(at_ns, ..) => at_ns <= planned.at_ns,
-                Statement::Comment(_) | Statement::AtEnd(_) | Statement::End(_) => false,
-            };
-            let place = scenario.lines.iter().rposition(is_earlier).map_or(0, |last| last + 1);
-            let statement = Statement::At(planned.at_ns, planned.action.clone());
-            scenario.lines.insert(place, Line { number: 0, statement });
+            insert_line(&mut scenario, planned.at_ns, &planned.action);
         }
         scenario
     }
@@ -160,6 +158,18 @@ impl Run {
         };
         link.encode().map_err(|error| Refusal::Link { message: error.say() })
     }
+}
+
+/// Adds an action to a scenario, after the lines up to its time.
+pub(super) fn insert_line(scenario: &mut Scenario, at_ns: u64, action: &Action) {
+    let is_earlier = |line: &Line| match line.statement {
+        Statement::At(own_ns, _) | Statement::Say(own_ns, ..) => own_ns <= at_ns,
+        Statement::Comment(_) | Statement::AtEnd(_) | Statement::End(_) => false,
+    };
+    let place = scenario.lines.iter().rposition(is_earlier).map_or(0, |last| last + 1);
+    scenario
+        .lines
+        .insert(place, Line { number: 0, statement: Statement::At(at_ns, action.clone()) });
 }
 
 pub(super) fn not_replayable() -> Refusal {

@@ -12,10 +12,12 @@
 //! | `terminal`, `past_read` | types a shell line, or reads at an earlier time |
 //! | `edit`, `branches` | changes the steps, or opens another branch |
 //! | `notes` | writes a title or a note, or reads the notes |
+//! | `bookmark` | saves a run that has later steps, and returns to it |
 //! | `crash_test` | tests the last action |
 //! | `frame`, `over_time`, `link` | looks at the run, or shares it |
 
 mod action;
+mod bookmark;
 mod branches;
 mod crash_test;
 mod edit;
@@ -39,6 +41,7 @@ use sim_tools::timeline::{BranchId, Timeline};
 use web_protocol::RunKind;
 
 use self::action::Remarks;
+pub(crate) use self::bookmark::Bookmark;
 pub(crate) use self::branches::Original;
 use self::crash_test::OpenTest;
 use self::frame::Screen;

@@ -68,6 +68,8 @@ impl Run {
             self.go_to_stage(at);
         } else if let Goal::Note(step, nth) = *goal {
             self.show_note(step, nth);
+        } else if let Goal::Moment(moment) = *goal {
+            self.show_moment(moment);
         }
     }
 
@@ -108,7 +110,13 @@ impl Run {
         }
         matches!(
             self.player.goal(),
-            Some(Goal::Step(..) | Goal::Note(..) | Goal::Branch(_, Some(_)) | Goal::Edit(_))
+            Some(
+                Goal::Step(..)
+                    | Goal::Note(..)
+                    | Goal::Moment(_)
+                    | Goal::Branch(_, Some(_))
+                    | Goal::Edit(_)
+            )
         ) && self.player.replay_percent().is_none()
     }
 

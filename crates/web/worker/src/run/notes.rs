@@ -23,20 +23,25 @@ impl Run {
         }
     }
 
-    /// Adds the title and the notes to this run's scenario. A story and an attempt have their own.
+    /// Adds the title, the notes and the stages of the faults to this run's scenario.
     pub(super) fn with_notes(&self, mut scenario: Scenario) -> Scenario {
-        if self.is_narrated() || self.is_attempt() {
-            return scenario;
+        // A story and an attempt have their own title and notes.
+        if !self.is_narrated() && !self.is_attempt() {
+            self.annotate(&mut scenario);
         }
+        self.commentary().add_stage_lines(&mut scenario);
+        scenario
+    }
+
+    fn annotate(&self, scenario: &mut Scenario) {
         let commentary = self.commentary();
         scenario.set_title_and_summary(&commentary.heading);
         if commentary.has_notes() {
             // The list is current only while the page shows it.
             let mut steps = Steps::default();
             steps.update(self.timeline(), self.journal.groups(self.branch()), self.list.planned());
-            steps.annotate(commentary, &mut scenario);
+            steps.annotate(commentary, scenario);
         }
-        scenario
     }
 
     // ---- writing ----
@@ -44,16 +49,9 @@ impl Run {
     /// Sets the title and the summary. In a story or an attempt, they are only for its links.
     pub(crate) fn set_heading(&mut self, Heading { title, summary }: &Heading) {
         if !self.is_narrated() && !self.is_attempt() {
-            self.begin_writing();
+            self.is_edited = true;
         }
         self.journal.commentary_mut(self.branch()).heading = Heading::new(title, summary);
-    }
-
-    fn begin_writing(&mut self) {
-        if !self.is_edited && self.is_original() && !self.player.is_seeking() {
-            self.run_to_last_stage();
-        }
-        self.is_edited = true;
     }
 
     /// Opens or closes a form of the steps.
@@ -77,14 +75,14 @@ impl Run {
 
     /// Sets the text of the open form's note.
     pub(super) fn write_note(&mut self, words: &NoteText) {
-        self.begin_writing();
+        self.is_edited = true;
         self.change_open_note(&mut |notes, nth| notes[nth].words = words.within_limits());
     }
 
     /// Moves the open form's note to the displayed step and moment.
     pub(super) fn move_note(&mut self, look: Look) {
         self.pause_after_action();
-        self.begin_writing();
+        self.is_edited = true;
         let mut moved = None;
         self.change_open_note(&mut |notes, nth| moved = Some(notes.remove(nth)));
         if let Some(note) = moved {

@@ -115,6 +115,11 @@ impl Session {
         &self.run
     }
 
+    /// Ends the session, and returns its run.
+    pub fn into_run(self) -> Run {
+        *self.run
+    }
+
     /// Returns the session's run mutably.
     pub fn run_mut(&mut self) -> &mut Run {
         self.is_stale = true;

@@ -13,7 +13,7 @@ use super::home::{Parked, stamp};
 use super::opening::fresh_session;
 use super::stored::new_entry;
 use super::{IS_DEAD, Shell, Store, pause};
-use crate::persistence::{Revived, revive};
+use crate::persistence::StoredRun;
 use crate::session::Session;
 use crate::welcome::FIRST_VISIT;
 
@@ -24,8 +24,20 @@ const LOCK_EVERY_MS: u32 = 75;
 /// A stored session that is ready to open.
 pub(super) struct LoadedSession {
     pub(super) store: Store,
-    pub(super) session: Session,
-    pub(super) opening: Opening,
+    pub(super) content: Content,
+}
+
+/// What a store has.
+pub(super) enum Content {
+    /// A session that is new, or was still in memory.
+    Session(Box<Session>, Opening),
+    Stored(Box<StoredRun>),
+}
+
+impl Content {
+    fn fresh() -> Content {
+        Content::Session(Box::new(fresh_session(FIRST_VISIT)), Opening::New)
+    }
 }
 
 impl Shell {
@@ -40,7 +52,7 @@ impl Shell {
             return Ok(found);
         }
         let store = self.new_store(new_entry("")).await?;
-        Ok(LoadedSession { store, session: fresh_session(FIRST_VISIT), opening: Opening::New })
+        Ok(LoadedSession { store, content: Content::fresh() })
     }
 
     /// Returns the size of the largest session that can be opened now.
@@ -61,12 +73,14 @@ impl Shell {
             Err(StoreError::Deleted) => return Ok(None),
             opened => opened?,
         };
-        let (epoch, session, opening) = match self.parked_session(number, &database).await? {
-            Some((epoch, parked)) => (epoch, parked.resume(), Opening::Resumed),
+        let (epoch, content) = match self.parked_session(number, &database).await? {
+            Some((epoch, parked)) => {
+                (epoch, Content::Session(Box::new(parked.resume()), Opening::Resumed))
+            }
             None => Box::pin(self.read_session(&database)).await?,
         };
         let store = Store { number, database, epoch, _lock: lock };
-        Ok(Some(LoadedSession { store, session, opening }))
+        Ok(Some(LoadedSession { store, content }))
     }
 
     /// Takes the session that this tab has left, unless its store has changed since. That needs no page of the store.
@@ -83,25 +97,15 @@ impl Shell {
         Ok(is_as_left.then_some((epoch, parked)))
     }
 
-    async fn read_session(
-        &self,
-        database: &Database,
-    ) -> Result<(u64, Session, Opening), StorageStatus> {
+    async fn read_session(&self, database: &Database) -> Result<(u64, Content), StorageStatus> {
         let bytes = database.page_count().await? as u64 * disk::PAGE_BYTES as u64;
         self.make_room(bytes);
         let bytes_max = self.room_bytes();
         if bytes > bytes_max {
             return Err(StorageStatus::TooLarge { message: TooLarge { bytes_max }.say() });
         }
-        let (epoch, revived) = Box::pin(claim(database, &layout::Store::ALL, stored)).await?;
-        let Some(mut revived) = revived else {
-            return Ok((epoch, fresh_session(FIRST_VISIT), Opening::New));
-        };
-        revived.run.await_reload_stages();
-        if self.has_stopped.get() {
-            revived.run.drop_postponed_edit();
-        }
-        Ok((epoch, Session::new(revived.run, revived.keeper), Opening::Recovered(revived.recovery)))
+        let (epoch, run) = Box::pin(claim(database, &layout::Store::ALL, stored)).await?;
+        Ok((epoch, run.map_or_else(Content::fresh, |run| Content::Stored(Box::new(run)))))
     }
 
     /// Forgets the parked saved cluster if it would crowd the open session, and one with `bytes` of files.
@@ -190,7 +194,7 @@ async fn claim<Opened>(
 }
 
 /// The session that the store holds, if there is one.
-fn stored(records: Records) -> Result<Option<Revived>, StorageStatus> {
+fn stored(records: Records) -> Result<Option<StoredRun>, StorageStatus> {
     let stored = Stored::from_records(records).map_err(StoreError::from)?;
-    Ok(stored.map(revive).transpose()?)
+    Ok(stored.map(StoredRun::read).transpose()?)
 }

@@ -8,10 +8,11 @@ use sim::scenario::Scenario;
 use sim::world::World;
 
 use super::home::Parked;
-use super::loading::LoadedSession;
+use super::loading::{Content, LoadedSession};
+use super::replay::{Replay, visiting};
 use super::stored::{failed, new_entry};
 use super::{CommandFuture, Shell, Store, TURN_MS, files, nanoseconds, pause};
-use crate::persistence::{Keeper, Revived, revive};
+use crate::persistence::{Keeper, Revived, StoredRun};
 use crate::playback::{Limits, Player};
 use crate::position::Position as _;
 use crate::reply::syntax;
@@ -20,7 +21,7 @@ use crate::session::Session;
 use crate::welcome::{FIRST_VISIT, welcome};
 use web_protocol::{
     Answer, Booted, Caption, Command, Entry, Event, Limit, MemoryReason, Opening, Refusal,
-    RequestId, RunId, Source, StorageStatus,
+    Reopening, RequestId, RunId, Source, StorageStatus,
 };
 use web_store::lock::Ask;
 use web_store::{Backlog, StoreError, Stored, file, registry};
@@ -105,10 +106,12 @@ impl Shell {
         boots: Option<Booted>,
     ) -> Result<Answer, Refusal> {
         let file = self.files.borrow_mut().remove(&id).expect("the command comes with its file");
-        let (Revived { run, recovery, .. }, name) =
-            read_file(files::reader(file), self.room_bytes())?;
-        let mut run = run.visited();
+        let (stored, name) = read_file(files::reader(file), self.room_bytes())?;
         self.park().await;
+        let Some(Revived { run, recovery, .. }) = self.revive(stored, visiting()).await else {
+            return Ok(Answer::Done);
+        };
+        let mut run = run.visited();
         if boots.is_some() {
             let started = run.world().event_id().plus(recovery.servers.into());
             run.steer(Player::pause);
@@ -129,7 +132,11 @@ impl Shell {
         let mut session = Session::new(run, MemoryReason::Visiting);
         session.link = Some(text);
         self.put(session);
-        self.replay_link().await?;
+        // A cancelled link is closed, because a part of its run would look like the whole.
+        if self.replay(visiting()).await == Replay::Cancelled {
+            self.discard();
+            return Err(LinkRefusal::Cancelled);
+        }
         let differs = self.session.borrow_mut().as_mut().is_some_and(|session| {
             let run = session.run_mut();
             // A replay that has ended early says nothing about the fingerprint.
@@ -145,35 +152,6 @@ impl Shell {
         Ok(())
     }
 
-    /// Replays a link until its point in time, or until the user requests another session. A cancelled link is closed,
-    /// because a part of its run would look like the whole.
-    async fn replay_link(self: &Rc<Self>) -> Result<(), LinkRefusal> {
-        while self.is_seeking() && !self.is_queued(Command::leaves_run) {
-            if self.is_queued(|command| *command == Command::CancelReplay) {
-                self.discard();
-                return Err(LinkRefusal::Cancelled);
-            }
-            self.turn();
-            // The page draws a run, and so its progress, only once it has the status.
-            if let Some(session) = self.session.borrow_mut().as_mut()
-                && session.run().player().replay_percent().is_some()
-            {
-                session.send_status();
-            }
-            pause(0).await;
-        }
-        Ok(())
-    }
-
-    fn is_queued(&self, is_wanted: fn(&Command) -> bool) -> bool {
-        let queue = self.commands.borrow();
-        queue.iter().any(|next| is_wanted(&next.command) && !next.is_stale(Some(self.run.get())))
-    }
-
-    fn is_seeking(&self) -> bool {
-        self.session.borrow().as_ref().is_some_and(|session| session.run().player().is_seeking())
-    }
-
     /// Opens the tab's stored session, or a new one. Without storage, a cluster starts in memory.
     pub(super) async fn open_home(self: &Rc<Self>, ask: Ask) {
         let home = self.find_home().await;
@@ -187,7 +165,7 @@ impl Shell {
             Box::pin(self.stored_or_new_session(number, ask)).await
         };
         match opened {
-            Ok(found) => self.open_stored(found),
+            Ok(found) => self.open_stored(found, listed).await,
             Err(StorageStatus::Missing { .. }) => self.begin_in_memory(MemoryReason::NoStorage),
             // No session is open until the user decides how to continue.
             Err(status) => {
@@ -230,12 +208,41 @@ impl Shell {
         }
         let found = found?;
         self.close().await;
-        self.open_stored(found);
+        self.open_stored(found, Some(entry.clone())).await;
         Ok(())
     }
 
     /// Makes a stored session the current session.
-    fn open_stored(self: &Rc<Self>, LoadedSession { store, session, opening }: LoadedSession) {
+    async fn open_stored(
+        self: &Rc<Self>,
+        LoadedSession { store, content }: LoadedSession,
+        entry: Option<Entry>,
+    ) {
+        let (session, opening) = match content {
+            Content::Session(session, opening) => (*session, opening),
+            Content::Stored(stored) => {
+                self.home.set(Some(store.number));
+                // The page shows the name during a replay.
+                entry.into_iter().for_each(|entry| self.say(&Event::Named(entry)));
+                let saved = StorageStatus::Persistent {
+                    slices: 0,
+                    in_flight: 0,
+                    saved_ns: 0,
+                    stalled: false,
+                };
+                let Some(Revived { mut run, keeper, recovery }) = self.revive(*stored, saved).await
+                else {
+                    return;
+                };
+                if recovery.reopening != Reopening::Replayed {
+                    run.await_reload_stages();
+                }
+                if self.has_stopped.get() {
+                    run.drop_postponed_edit();
+                }
+                (Session::new(run, keeper), Opening::Recovered(recovery))
+            }
+        };
         self.settle(store);
         self.stage(session, opening);
     }
@@ -342,7 +349,8 @@ impl Shell {
         self.staged(opening);
     }
 
-    fn put(&self, mut session: Session) {
+    pub(super) fn put(&self, mut session: Session) {
+        self.owes_run.set(false);
         self.parking.borrow_mut().forget_visited();
         session.run_mut().set_limits(Limits::of_worker(self.used_memory));
         session.command(Command::Rest(self.is_resting.get()));
@@ -380,11 +388,11 @@ fn world_of(welcome: &str) -> World {
 }
 
 /// Decodes a session file, and returns the name of its cluster too.
-fn read_file(file: impl std::io::Read, bytes_max: u64) -> Result<(Revived, String), Phrase> {
+fn read_file(file: impl std::io::Read, bytes_max: u64) -> Result<(StoredRun, String), Phrase> {
     let (records, name) = file::unpack(file, bytes_max).map_err(|error| error.say())?;
     let stored = Stored::from_records(records).map_err(|damage| damage.say())?;
     let stored = stored.ok_or(text!("the file is empty"))?;
-    Ok((revive(stored).map_err(|error| error.say())?, name))
+    Ok((StoredRun::read(stored).map_err(|error| error.say())?, name))
 }
 
 /// Creates a session for an empty store.

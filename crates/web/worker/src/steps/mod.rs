@@ -18,7 +18,7 @@ mod stages;
 mod tests;
 
 use sim::scenario::{Action, Fault, Node, Target};
-use sim::view::{ActionView, Scope, StepsForm};
+use sim::view::{ActionView, Scope, StageName, StepsForm};
 use sim::world::World;
 use sim_tools::crash_test::{is_offered, purpose_of};
 use sim_tools::stages::{AHEAD_NS_MAX, Preview, Stage};
@@ -325,6 +325,13 @@ impl StepList {
         let open = self.open_step(player)?;
         let at = open.reached(player).checked_sub(1)?;
         Some((at, &open.preview.stages[at]))
+    }
+
+    /// Returns the stage that a fault would follow, unless the step is over. It is the last of the displayed nanosecond.
+    pub(crate) fn stage_in_progress(&self, player: &Player) -> Option<StageName> {
+        let (_, shown) = self.shown_stage(player)?;
+        let preview = self.preview(player).filter(|it| player.clock() <= Time(it.end.1))?;
+        preview.stages.iter().rfind(|stage| stage.at_ns == shown.at_ns).map(|it| it.view.name)
     }
 
     /// Returns the open step, and the displayed stage's [place](Stage::place), for a link.

@@ -62,7 +62,13 @@ impl Tab {
     }
 
     fn of(session: Session, shelf: MemoryStore) -> Tab {
-        let mut tab = Tab {
+        let mut tab = Tab::untouched(session, shelf);
+        tab.command(Command::Play { speed: Some(Speed { num: 1, den: 1 }) });
+        tab
+    }
+
+    fn untouched(session: Session, shelf: MemoryStore) -> Tab {
+        Tab {
             kind: session.run().kind(),
             session,
             shelf,
@@ -76,9 +82,7 @@ impl Tab {
             versions: Vec::new(),
             notices: Vec::new(),
             next_id: 1,
-        };
-        tab.command(Command::Play { speed: Some(Speed { num: 1, den: 1 }) });
-        tab
+        }
     }
 
     /// Simulates the next visit, from the stored records.

@@ -7,7 +7,7 @@ use sim::scenario::{Action, Fault};
 use sim::view::{Anchor, Scope, StageName};
 
 use crate::stages::{Preview, Stage};
-use crate::steps::Steps;
+use crate::steps::{Commentary, FaultStages, Steps};
 
 /// The stages of one nanosecond.
 pub(super) struct Moment {
@@ -59,24 +59,35 @@ pub fn is_fault(action: &Action) -> bool {
 }
 
 impl Steps {
-    /// Whether a step is a fault that may have been made at a stage. A round time in a scenario was typed, and stays.
-    pub(super) fn may_have_anchor(&self, index: usize) -> bool {
-        let step = &self.list[index].0;
-        let (at_ns, action) = self.line(step.lines.start);
-        index > 0 && is_fault(action) && (step.group.is_some() || at_ns % 1_000 != 0)
+    /// Whether a step without a template is a fault that may have been made at a stage.
+    pub(super) fn has_stage(&self, commentary: &Commentary, index: usize) -> bool {
+        let FaultStages { made_at, unnamed, .. } = &commentary.stages;
+        let (at_ns, action) = self.line(self.list[index].0.lines.start);
+        self.key(index).is_some_and(|key| made_at.contains_key(&key))
+            || is_fault(action) && unnamed.contains(&at_ns)
     }
 
-    /// Finds the stage at which a fault was made. `previous` has the stages of the step before it.
-    pub(super) fn anchor(&self, index: usize, previous: &Preview, skips: usize) -> Option<Anchor> {
-        let step = self.get(index).filter(|_| self.may_have_anchor(index))?;
-        let at_ns = self.line(step.lines.start).0;
-        let [usual, fine] =
-            [false, true].map(|is_in_database| Moment::all(previous, is_in_database));
-        let exact = usual.iter().chain(&fine).find(|moment| moment.at_ns + 1 == at_ns);
-        // The clock runs between two stages, while the user still sees the first.
-        let around = usual.windows(2).find(|pair| pair[0].at_ns < at_ns && at_ns <= pair[1].at_ns);
-        let moment = exact.or(around.filter(|_| step.group.is_some()).map(|pair| &pair[0]))?;
-        Some(moment.anchor(at_ns - moment.at_ns, skips))
+    /// Ties a fault to its stage. `previous` has the stages of the step before it. The fault may not be at that stage,
+    /// because a text can say anything, and an action can come between the two steps.
+    pub(super) fn anchor(
+        &self,
+        commentary: &Commentary,
+        index: usize,
+        previous: &Preview,
+        skips: usize,
+    ) -> Option<Anchor> {
+        let key = self.key(index).filter(|_| self.has_stage(commentary, index))?;
+        let stage = commentary.stages.made_at.get(&key);
+        [false, true].into_iter().find_map(|is_in_database| {
+            let moments = Moment::all(previous, is_in_database);
+            let at = moments.iter().rposition(|moment| moment.at_ns < key.at_ns)?;
+            let after_ns = key.at_ns - moments[at].at_ns;
+            // The clock runs between two stages, while the user still sees the first.
+            let is_shown = at + 1 < moments.len() || after_ns == 1;
+            // An unnamed stage may belong to a step that is left out.
+            let is_own = stage.map_or(skips == 0, |stage| moments[at].names.contains(stage));
+            (is_shown && is_own).then(|| moments[at].anchor(after_ns, skips))
+        })
     }
 }
 

@@ -52,7 +52,7 @@ impl Steps {
             let original = template.original.as_ref().and_then(|original| original.anchor.clone());
             (original, template.now.anchor.clone().filter(|_| !template.is_stage_gone))
         } else {
-            let anchor = self.anchor(index, &stages, skips);
+            let anchor = self.anchor(commentary, index, &stages, skips);
             (anchor.clone(), anchor)
         };
         let moments =

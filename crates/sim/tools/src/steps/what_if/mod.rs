@@ -28,7 +28,7 @@ pub use self::migration::Migration;
 use self::replay::Replay;
 use self::survey::Survey;
 pub(super) use self::template::Template;
-use super::{Commentary, Groups, StepKey, Steps};
+use super::{Commentary, FaultStages, Groups, StepKey, Steps};
 use crate::timeline::{Curves, Timeline};
 
 /// The most events in one call of [`WhatIf::advance`], apart from those that find stages.
@@ -89,7 +89,7 @@ impl WhatIf {
         if !commentary.is_edit() {
             commentary.set_original(timeline.branch().id, &scenario.cluster);
         }
-        let survey = Survey::new(timeline, steps, &scenario, groups.clone(), end_ns);
+        let survey = Survey::new(timeline, steps, &scenario, groups.clone(), &commentary, end_ns);
         scenario.lines.retain(|line| matches!(line.statement, Statement::AtEnd(_)));
         let played_event = timeline.newest().event();
         let frame = scenario;
@@ -150,7 +150,8 @@ impl WhatIf {
         let running = templates.iter_mut().filter(|template| template.runs());
         let notes =
             running.filter_map(|template| template.key.zip(template.notes.take())).collect();
-        (timeline, groups, Commentary { notes, templates, ..self.commentary }, step)
+        let stages = FaultStages::default();
+        (timeline, groups, Commentary { notes, templates, stages, ..self.commentary }, step)
     }
 }
 

@@ -29,6 +29,7 @@ impl Survey {
         steps: &Steps,
         scenario: &Scenario,
         groups: Groups,
+        commentary: &Commentary,
         end_ns: u64,
     ) -> Survey {
         // A resumed world lacks its earlier outcomes, and a task may have lines left.
@@ -43,7 +44,7 @@ impl Survey {
         // The list may already have run ahead through all lines, which a long load would take seconds to repeat.
         let has_run_all = |forecast: &Forecast| !forecast.world().has_action_due(u64::MAX);
         let forecast = steps.forecast.clone().filter(|it| is_whole && has_run_all(it));
-        let last_anchored = (0..steps.count()).rfind(|index| steps.may_have_anchor(*index));
+        let last_anchored = (0..steps.count()).rfind(|index| steps.has_stage(commentary, *index));
         let played_ns = match (&forecast, last_anchored) {
             (None, _) => u64::MAX,
             (Some(_), Some(index)) => steps.line(steps.list[index].0.lines.start).0,
@@ -103,9 +104,11 @@ impl Survey {
         let known = self.steps.template(commentary, self.done).cloned();
         let follows_new = self.done > 0 && self.steps.template(commentary, self.done - 1).is_none();
         let template = match known {
-            Some(known) if follows_new => known.timed_like(&self.new_template(left_out)),
+            Some(known) if follows_new => {
+                known.timed_like(&self.new_template(commentary, left_out))
+            }
             Some(known) => known,
-            None => self.new_template(left_out),
+            None => self.new_template(commentary, left_out),
         };
         Template {
             notes: template.key.and_then(|key| commentary.notes.get(&key)).cloned(),
@@ -114,7 +117,7 @@ impl Survey {
     }
 
     /// Describes the next step. The steps that are left out before it share its distance from the previous step.
-    fn new_template(&self, left_out: &mut [Template]) -> Template {
+    fn new_template(&self, commentary: &Commentary, left_out: &mut [Template]) -> Template {
         let Survey { steps, timeline, done: index, .. } = self;
         let (step, previous) =
             (&steps.list[*index].0, index.checked_sub(1).and_then(|index| steps.get(index)));
@@ -124,15 +127,16 @@ impl Survey {
             template.gap_ns = template.gap_ns.min(gap_ns);
             gap_ns -= template.gap_ns;
         }
-        let stages = previous
-            .filter(|_| steps.may_have_anchor(*index))
-            .map(|step| steps.uninterrupted(timeline, step));
+        let anchor = previous.filter(|_| steps.has_stage(commentary, *index)).and_then(|step| {
+            steps.anchor(commentary, *index, &steps.uninterrupted(timeline, step), left_out.len())
+        });
+        let gone = || commentary.stages.gone.get(&steps.key(*index)?).cloned();
         let now = Version {
             commands: steps
                 .lines_of(step)
                 .map(|(own_ns, action)| (own_ns - at_ns, action.to_string()))
                 .collect(),
-            anchor: stages.and_then(|stages| steps.anchor(*index, &stages, left_out.len())),
+            anchor: anchor.or_else(gone),
             is_left_out: false,
         };
         Template {

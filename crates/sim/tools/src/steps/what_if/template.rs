@@ -70,6 +70,12 @@ impl Template {
         self.now.commands.iter().filter_map(move |(after_ns, _)| key?.at_ns.checked_add(*after_ns))
     }
 
+    /// Returns the anchor of a step of the run, if the last replay has missed its stage or has not, as asked.
+    pub(in crate::steps) fn anchor(&self, is_gone: bool) -> Option<(StepKey, &Anchor)> {
+        let key = self.key.filter(|_| self.runs() && self.is_stage_gone == is_gone);
+        key.zip(self.now.anchor.as_ref())
+    }
+
     pub(super) fn is_changed(&self) -> bool {
         self.original.as_ref().map_or(self.runs(), |original| *original != self.now)
     }
@@ -92,7 +98,7 @@ impl Template {
     /// Returns a step that is left out, without anything that the app would present as its own words.
     pub(in crate::steps) fn for_link(&self) -> Option<Template> {
         (!self.runs() && !self.now.commands.is_empty()).then(|| {
-            let now = Version { anchor: None, ..self.now.clone() };
+            let now = self.now.clone();
             let original = self.original.as_ref().map(|_| now.clone());
             let notes = self.notes.as_ref().and_then(Notes::written);
             Template { now, original, notes, was: Was::Open, is_stage_gone: false, ..self.clone() }

@@ -2,6 +2,7 @@
 
 mod branches;
 mod crash_test;
+mod fault_stages;
 mod interrupt;
 mod kinds;
 mod limits;
@@ -10,6 +11,7 @@ mod notes;
 mod offers;
 mod outcomes;
 mod over_time;
+mod reopening;
 mod secrets;
 mod stages;
 mod steps;

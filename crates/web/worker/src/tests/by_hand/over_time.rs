@@ -182,7 +182,7 @@ fn a_cluster_that_was_saved_without_curves_gets_them_from_its_replay() {
         World::resume(world.head(), world.disks().cloned().collect()).expect("its own");
     let lines: Vec<String> = world.recorded_lines().iter().map(ToString::to_string).collect();
     crate::persistence::revive::remember(&mut resumed, &lines.join("\n"));
-    crate::persistence::revive::reload(&mut resumed);
+    resumed.reload_resumed();
     let mut tab = Tab::visiting(Run::new(resumed, true));
     tab.look_over_time(Dashed::Original, true);
     tab.command(Command::Play { speed: Some(Speed { num: 10, den: 1 }) });

@@ -2,14 +2,15 @@
 
 use phrase::Phrase;
 use sim::view::{Heading, NoteText, RunRow, StepChange, StepForm, StepsForm, StepsView};
-use web_protocol::StepsAct;
+use web_protocol::{Reopening, StepsAct};
 
 use super::notes::look;
 use super::steps::RUNS;
 use super::*;
+use crate::persistence::StoredRun;
 
 const CRASH_IN_WRITE: &str = "Write; Write; Cut Written; restart all; Read";
-const TYPED: &str = "cluster etcd nodes=3 seed=1 tick=20ms\n1s put a 1\n2s put a 2\n2001ms crash all\n\
+pub(super) const TYPED: &str = "cluster etcd nodes=3 seed=1 tick=20ms\n1s put a 1\n2s put a 2\n2001ms crash all\n\
     3s restart all\n5s get a\n";
 
 impl Tab {
@@ -66,7 +67,7 @@ impl Tab {
     }
 
     /// Returns the last stage that a step reaches.
-    fn last_stage(&mut self, step: usize) -> String {
+    pub(super) fn last_stage(&mut self, step: usize) -> String {
         self.go(Move::Step(step));
         self.frame().action.names.pop().expect("a step has a stage").into_english()
     }
@@ -299,7 +300,7 @@ fn edit_keeps_the_faults_of_a_plan() {
 }
 
 /// Makes a move or an edit. A change may be refused, for example if a later step needs the server that it leaves out.
-fn act_at_random(mut tab: Tab, pick: &mut impl FnMut(usize) -> usize) -> Tab {
+pub(super) fn act_at_random(mut tab: Tab, pick: &mut impl FnMut(usize) -> usize) -> Tab {
     let moves = [
         "Write",
         "Read",
@@ -407,7 +408,7 @@ fn damaged_commentary_of_a_link_causes_no_panic() {
 }
 
 #[test]
-fn reload_inside_a_scenario_keeps_the_original() {
+fn cancelled_replay_of_a_stored_scenario_keeps_the_original() {
     let mut tab = Tab::fresh(TYPED);
     tab.look_at(Node(1));
     tab.go(Move::Step(0));
@@ -415,8 +416,11 @@ fn reload_inside_a_scenario_keeps_the_original() {
     let (rows, text) = (tab.rows(), tab.text());
     let id = tab.ask(Request::Flushed);
     assert_eq!(tab.answer(id), Ok(Answer::Done));
-    let mut tab = Tab::reopened(tab.shelf);
+    let revived = StoredRun::read(tab.shelf.read()).expect("it is stored").open(None);
+    assert_eq!(revived.recovery.reopening, Reopening::RestartedEarly);
+    let mut tab = Tab::of(Session::new(revived.run, revived.keeper), tab.shelf);
     tab.play(200);
+    assert!(tab.notices.is_empty(), "its past replays as it was: {:?}", tab.notices);
     let mut tab = tab.reloaded();
     assert_ne!(tab.rows()[0], rows[0], "the reload has interrupted the write");
     tab.edit(StepsAct::Switch);
@@ -487,19 +491,18 @@ fn restart_without_its_crash_says_that_nothing_happens() {
 }
 
 #[test]
-fn reload_after_a_note_or_a_look_at_the_original_comes_after_the_last_step() {
+fn reload_after_a_note_or_a_look_at_the_original_changes_no_step() {
     let edit = StepsAct::Change(StepChange::LeaveOut(1));
     let note = StepsAct::Note(NoteText { text: "mine".into(), ..NoteText::default() });
     for acts in [vec![StepsAct::AddNote(0, look("storage")), note], vec![edit, StepsAct::Switch]] {
         let mut tab = Tab::of_text(TYPED);
-        let mut rows = tab.rows();
+        let rows = tab.rows();
         tab.go(Move::Step(0));
         tab.session.save_as_copy();
         for act in &acts {
             tab.edit(act.clone());
         }
-        let mut tab = tab.reloaded();
-        rows.push("Reload: all servers lose power: serving; n1 replayed 13 entries, 1.1 kB".into());
+        let mut tab = tab.next_visit();
         assert_eq!(tab.rows(), rows);
         assert_eq!(
             (tab.list().comparison, tab.list().counterpart.is_some()),

@@ -6,17 +6,15 @@
 //!
 //! The journal also has each branch's [groups](Group), which say which lines came from one button, and its
 //! [`Commentary`]. It also has the [`Edit`] of the current branch whose replay has not ended.
-//!
-//! The stored form is a format byte followed by each branch's postcard-encoded lines, with the current branch first.
-//! If any branch has groups, those of each branch follow in the same order. If any has a commentary, the groups
-//! and then the commentaries follow. If there is an edit, it follows both.
+
+mod stored;
 
 use std::ops::Range;
 
 use ordered::{Map, Set};
 use phrase::{Phrase, say};
 use sim::world::World;
-use sim_tools::steps::{Commentary, Edit, Group, Groups};
+use sim_tools::steps::{Commentary, Edit, Groups};
 use sim_tools::timeline::BranchId;
 
 use web_protocol::{Answer, ConsoleAnswer, ConsoleLine, Event, Refusal, RequestId};
@@ -25,19 +23,11 @@ use crate::position::Time;
 
 /// The IDs of the lines that the worker enters itself. The UI counts up from 1, and scripts down from the top.
 pub const OWN_LINES: Range<RequestId> = 1 << 31..3 << 30;
-/// Those with which earlier releases marked the lines that continue a task.
-const CONTINUED_LINES: Range<RequestId> = 5 << 29..OWN_LINES.end;
 
-/// Must change whenever the encoding of [`ConsoleLine`] changes.
-const FORMAT: u8 = 1;
 /// Maximum number of lines per branch.
 const LINES_MAX: usize = 400;
 /// Maximum bytes per branch. The newest line is always kept.
 const BYTES_MAX: usize = 1 << 20;
-/// Maximum bytes stored for all branches together.
-const STORED_BYTES_MAX: usize = 64 << 10;
-/// Maximum bytes stored for one output.
-const OUTPUT_BYTES_MAX: usize = 4 << 10;
 
 /// The transcripts of all branches.
 #[derive(Debug, Default)]
@@ -208,7 +198,8 @@ impl Journal {
         Some(edit)
     }
 
-    fn unfinished_edit(&self) -> Option<&Edit> {
+    /// Returns the edit that is being replayed or is postponed.
+    pub fn unfinished_edit(&self) -> Option<&Edit> {
         let (UnfinishedEdit::Replaying(edit) | UnfinishedEdit::Postponed(edit)) =
             self.edit.as_ref()?;
         Some(edit)
@@ -230,99 +221,6 @@ impl Journal {
     pub fn changes(&self) -> u64 {
         self.changes
     }
-
-    /// Encodes these branches for the store, keeping the newest lines and truncating long outputs.
-    pub fn encode(&self, branches: &[BranchId]) -> Vec<u8> {
-        let trailer = self.encode_trailer(branches);
-        let mut bytes = 0;
-        let mut newest = |branch: &BranchId| {
-            let lines = self.branches.get(branch).map_or(&[][..], Vec::as_slice);
-            let mut kept: Vec<ConsoleLine> = Vec::new();
-            for line in lines.iter().rev().map(shortened) {
-                bytes += size(&line);
-                if bytes > STORED_BYTES_MAX {
-                    break;
-                }
-                kept.push(line);
-            }
-            kept.reverse();
-            kept
-        };
-        let branches: Vec<Vec<ConsoleLine>> = branches.iter().map(&mut newest).collect();
-        if branches.iter().all(Vec::is_empty) && trailer.is_empty() {
-            return Vec::new();
-        }
-        [postcard::to_vec(&(FORMAT, &branches)).expect("plain data encodes"), trailer].concat()
-    }
-
-    fn encode_trailer(&self, branches: &[BranchId]) -> Vec<u8> {
-        let groups: Vec<&[Group]> = branches.iter().map(|id| self.groups(*id).as_slice()).collect();
-        // A restored branch has its position as its ID.
-        let renumbered = |id: &BranchId| {
-            let mut commentary = self.commentary(*id).clone();
-            let original = (0..)
-                .map(BranchId)
-                .zip(branches)
-                .find(|(_, id)| Some(**id) == commentary.original_branch);
-            commentary.original_branch = original.map(|(position, _)| position);
-            commentary
-        };
-        let commentaries: Vec<Commentary> = branches.iter().map(renumbered).collect();
-        let encoded = if let Some(edit) = self.unfinished_edit() {
-            postcard::to_vec(&(groups, commentaries, edit))
-        } else if branches.iter().any(|id| *self.commentary(*id) != self.no_commentary) {
-            postcard::to_vec(&(groups, commentaries))
-        } else if groups.iter().any(|groups| !groups.is_empty()) {
-            postcard::to_vec(&groups)
-        } else {
-            Ok(Vec::new())
-        };
-        encoded.expect("plain data encodes")
-    }
-
-    /// Decodes a stored transcript, or returns `None` for another format. Lines without a response will never get one.
-    pub fn decode(bytes: &[u8]) -> Option<Journal> {
-        let Some((format, bytes)) = bytes.split_first() else { return Some(Journal::default()) };
-        let read = postcard::take_from_bytes::<Vec<Vec<ConsoleLine>>>(bytes);
-        let (mut branches, trailer) = read.ok().filter(|_| *format == FORMAT)?;
-        let (groups, trailer): (Vec<Vec<Group>>, _) = if trailer.is_empty() {
-            (branches.iter().map(|lines| groups_of_continued(lines)).collect(), trailer)
-        } else {
-            postcard::take_from_bytes(trailer).ok()?
-        };
-        let (commentaries, trailer): (Vec<Commentary>, _) = if trailer.is_empty() {
-            (Vec::new(), trailer)
-        } else {
-            postcard::take_from_bytes(trailer).ok()?
-        };
-        let edit =
-            if trailer.is_empty() { None } else { Some(postcard::from_bytes(trailer).ok()?) };
-        let commentaries = (0..).map(BranchId).zip(commentaries).collect();
-        let groups = (0..).map(BranchId).zip(groups.into_iter().map(Groups::from)).collect();
-        // Count down, since the IDs of new lines count up.
-        for (line, count) in branches.iter_mut().flatten().zip(1..) {
-            line.id = RequestId::MAX - count;
-            let lost = || failed(say!("The page was closed before this was answered."));
-            line.answer.get_or_insert_with(lost);
-        }
-        Some(Journal {
-            branches: (0..).map(BranchId).zip(branches).collect(),
-            groups,
-            commentaries,
-            edit: edit.map(UnfinishedEdit::Postponed),
-            ..Journal::default()
-        })
-    }
-}
-
-/// Finds the tasks in a transcript that an earlier release has stored.
-fn groups_of_continued(lines: &[ConsoleLine]) -> Vec<Group> {
-    let tasks = lines.chunk_by(|_, next| CONTINUED_LINES.contains(&next.id));
-    let group = |task: &[ConsoleLine]| {
-        let times = task.iter().map(|line| line.at_ns).collect();
-        Group { begins_ns: task[0].at_ns, times, watched: None, task: None }
-    };
-    tasks.filter(|task| task.len() > 1).map(group).collect()
 }
 
 fn is_answered(line: &ConsoleLine, at_ns: u64) -> bool {
@@ -342,20 +240,17 @@ fn size(line: &ConsoleLine) -> usize {
     line.line.len() + said + 24
 }
 
-fn shortened(line: &ConsoleLine) -> ConsoleLine {
-    let mut line = line.clone();
-    if let Some(ConsoleAnswer { output, .. }) = &mut line.answer
-        && output.stored_bytes() > OUTPUT_BYTES_MAX
-    {
-        output.truncate(OUTPUT_BYTES_MAX);
-        output.push(&"\n…");
-    }
-    line
-}
-
 #[cfg(test)]
 mod tests {
+    use sim_tools::steps::Group;
+
+    use super::stored::{CONTINUED_LINES, STORED_BYTES_MAX, TRANSCRIPT_FORMAT};
     use super::*;
+
+    fn of_transcript(bytes: &[u8]) -> Option<Journal> {
+        let mut journal = Journal::default();
+        journal.read_transcript(bytes).map(|()| journal)
+    }
 
     fn line(id: RequestId, at_ns: u64) -> ConsoleLine {
         ConsoleLine { id, at: None, line: format!("put {id}"), at_ns, answer: None }
@@ -440,17 +335,18 @@ mod tests {
             journal.answered(id, &Ok(answer(&"é".repeat(3_000), 0)));
         }
         journal.typed(BranchId(0), line(1_000, 1_000));
-        let stored = journal.encode(&[0, 7].map(BranchId));
+        let stored = journal.encode_transcript(&[0, 7].map(BranchId));
         assert!(stored.len() <= STORED_BYTES_MAX + 16, "{} bytes", stored.len());
-        let mut read = Journal::decode(&stored).expect("our own");
+        let mut read = of_transcript(&stored).expect("our own");
         let lines = shown(&mut read, 0, None);
         assert!(lines.len() > 10 && lines[0].1.ends_with("é\n…"), "{lines:?}");
         assert!(lines.last().is_some_and(|(_, said)| said.contains("closed")), "{lines:?}");
         assert!(
-            Journal::decode(&[FORMAT + 1]).is_none() && Journal::decode(&[FORMAT, 9]).is_none()
+            of_transcript(&[TRANSCRIPT_FORMAT + 1]).is_none()
+                && of_transcript(&[TRANSCRIPT_FORMAT, 9]).is_none()
         );
-        assert_eq!(Journal::default().encode(&[BranchId(0)]), b"");
-        assert!(Journal::decode(&[]).is_some());
+        assert_eq!(Journal::default().encode_transcript(&[BranchId(0)]), b"");
+        assert!(of_transcript(&[]).is_some());
     }
 
     #[test]
@@ -460,7 +356,7 @@ mod tests {
         ids.into_iter()
             .zip(1..)
             .for_each(|(id, at_ns)| journal.typed(BranchId(0), line(id, at_ns)));
-        let read = Journal::decode(&journal.encode(&[BranchId(0)])).expect("our own");
+        let read = of_transcript(&journal.encode_transcript(&[BranchId(0)])).expect("our own");
         let task = Group { begins_ns: 2, times: vec![2, 3, 4], watched: None, task: None };
         assert_eq!(read.groups(BranchId(0)).as_slice(), [task]);
     }
@@ -472,12 +368,15 @@ mod tests {
         let group = Group { begins_ns: 7, times: vec![8, 9], watched: Some(Node(2)), task };
         let mut journal = Journal::default();
         journal.groups_mut(BranchId(0)).insert(group.clone());
-        let stored = [1, 1, 0, 1, 1, 7, 2, 8, 9, 1, 2, 1, 21, 3, 1, 1];
-        assert_eq!(journal.encode(&[BranchId(0)]), stored, "links have this form too");
-        assert_eq!(
-            Journal::decode(&stored).expect("our own").groups(BranchId(0)).as_slice(),
-            [group]
-        );
+        let groups = [1, 7, 2, 8, 9, 1, 2, 1, 21, 3, 1, 1];
+        let stored = [&[1, 1][..], &groups, &[0; 10]].concat();
+        assert_eq!(journal.encode_steps(&[BranchId(0)]), stored, "links have this form too");
+        let mut read = Journal::default();
+        read.read_steps(&stored).expect("our own");
+        let released = of_transcript(&[&[1, 1, 0, 1][..], &groups].concat()).expect("of 0.10");
+        for journal in [read, released] {
+            assert_eq!(journal.groups(BranchId(0)).as_slice(), std::slice::from_ref(&group));
+        }
     }
 
     #[test]
@@ -486,6 +385,10 @@ mod tests {
         journal.typed(BranchId(0), line(1, 10));
         journal.answered(1, &Ok(answer("OK", 5)));
         let stored = [1, 1, 1, 1, 0, 5, 112, 117, 116, 32, 49, 10, 1, 1, 2, 79, 75, 0, 0, 5];
-        assert_eq!(journal.encode(&[BranchId(0)]), stored, "raise FORMAT, and read this one too");
+        assert_eq!(
+            journal.encode_transcript(&[BranchId(0)]),
+            stored,
+            "raise its format, and read this one too"
+        );
     }
 }
