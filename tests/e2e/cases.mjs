@@ -27,6 +27,7 @@ import { tabs } from "./tabs.mjs";
 import { twoLists } from "./two-lists.mjs";
 import { reading } from "./reading.mjs";
 import { releases } from "./releases.mjs";
+import { reopening } from "./reopening.mjs";
 import { requests } from "./requests.mjs";
 import { keeping } from "./keeping.mjs";
 import { looks } from "./looks.mjs";
@@ -46,6 +47,7 @@ import { sources } from "./sources.mjs";
 import { steps } from "./steps.mjs";
 import { storage } from "./storage.mjs";
 import { stories } from "./stories.mjs";
+import { typing } from "./typing.mjs";
 import { usersWork } from "./users-work.mjs";
 import { whatIf } from "./what-if.mjs";
 import { workbench } from "./workbench.mjs";
@@ -59,7 +61,7 @@ import { randomUsers } from "./random-user.mjs";
 // The longest come first, so that no worker is idle at the end.
 const GROUPS = {
   browsers, tutorial, stories, randomUsers, arrival, usersWork, editor, course, tryIt, exercises, play, disk, crashTest,
-  phoneLessons, textSizes, calm,
+  phoneLessons, textSizes, calm, reopening, typing,
   looks, languages, layouts, manual, sources, live, requests, moments, pictures, panels, storage, workbench, sharing,
   steps, whatIf, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs,
   overTime, articles, twoLists, large, figures, offline, building, session,

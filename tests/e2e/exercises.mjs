@@ -60,6 +60,7 @@ async function wrongRepair({ page }) {
   const judged = await promisify(execFile)(CLI, ["run", "www/scenarios/exercise/nothing-answers.scn", "--attempt", link]).catch((failed) => failed);
   check(judged.code === 1 && judged.stdout.includes("You forced n3"), `the CLI's verdict: ${judged.stdout}`);
   await button(page, "Try again from command 2").click();
+  await button(page, "Discard command 2 and all after it").click();
   await hasLines(page, 1);
   await page.goto(link);
   await hasLines(page, 3);

@@ -83,7 +83,8 @@ fn is_free(event: &KeyboardEvent, action: Action, page: &Page) -> bool {
     let at = event.target().and_then(|target| target.dyn_into::<Element>().ok());
     let within =
         |selector| at.as_ref().is_some_and(|at| matches!(at.closest(selector), Ok(Some(_))));
-    let is_typing = within("input:not([type=range]), select, textarea");
+    // A button of a step's form keeps the focus after a click, and the user goes on typing.
+    let is_typing = within("input:not([type=range]), select, textarea, .step-form");
     let is_on_page = !is_typing && !page.covered();
     let is_free = match action.row().free {
         Free::Always => true,

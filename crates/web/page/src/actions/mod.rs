@@ -245,8 +245,20 @@ impl Actions {
 
     /// Sends a request, and shows a notice if the worker rejects it.
     pub(crate) fn try_to(&self, request: Request) {
+        self.try_or_else(request, || {});
+    }
+
+    /// Like [`Actions::try_to`], and calls back if the request is rejected.
+    pub(crate) fn try_or_else(&self, request: Request, refused: impl FnOnce() + 'static) {
         self.retry();
-        self.spawn(said(self.clone(), self.request(request)));
+        let actions = self.clone();
+        let reply = self.request(request);
+        self.spawn(async move {
+            if let Err(refusal) = reply.await {
+                refused();
+                actions.dispatch(PageEvent::Refused(refusal.say()));
+            }
+        });
     }
 
     /// Sends a request and waits for the reply.
@@ -385,13 +397,6 @@ impl Actions {
         if self.page().story.trial.is_some() {
             self.send(Command::Play { speed: None });
         }
-    }
-}
-
-/// Shows the error if the request is rejected.
-async fn said(actions: Actions, reply: ReplyFuture) {
-    if let Err(refusal) = reply.await {
-        actions.dispatch(PageEvent::Refused(refusal.say()));
     }
 }
 

@@ -33,6 +33,8 @@ pub(crate) struct Story {
     pub(crate) hint: Option<usize>,
     /// Whether the user has asked for the picture of an exercise.
     pub(crate) shows_cluster: bool,
+    /// The number of an exercise's commands that would stay, while the user is asked about the others.
+    pub(crate) going_back: Option<usize>,
     pub(crate) trial: Option<Trial>,
     /// How many hints the user has asked for.
     pub(super) hints: usize,
@@ -61,6 +63,8 @@ pub(crate) enum StoryEvent {
     Missed(Node),
     /// Asks for the picture of an exercise.
     ShowCluster,
+    /// Wants to keep only this many commands of an exercise, or answers the question about that.
+    GoingBack(Option<usize>),
     /// Asks for the next of this many hints, or hides the hint.
     Hint(Option<usize>),
 }
@@ -75,6 +79,7 @@ impl Story {
             StoryEvent::Answer(answer) => self.answer = Some(answer),
             StoryEvent::Missed(node) => self.missed = Some(node),
             StoryEvent::ShowCluster => self.shows_cluster = true,
+            StoryEvent::GoingBack(kept) => self.going_back = kept,
             StoryEvent::Hint(count) => self.show_hint(count),
         }
     }

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use yew::prelude::*;
 
-use crate::actions::Actions;
+use crate::actions::{Actions, browser};
 use crate::model::invariants::Tally;
 use crate::model::layout::Drawer;
 use crate::model::page::{Page, PageEvent};
@@ -53,12 +53,14 @@ pub(crate) fn foot(actions: &Actions, page: &Page) -> Html {
             _ if has_test => within("b", "broken", words::crash_test::violated_before(broken)),
             _ => within("b", "broken", format!("✗ {broken}")),
         });
+        let onclick = actions.clicking(move |actions| {
+            actions.dispatch(PageEvent::Drawer(next));
+            if next == Some(Drawer::Console) {
+                browser::focus_element(browser::PROMPT);
+            }
+        });
         html! {
-            <button
-                data-drawer={drawer.id()}
-                aria-expanded={next.is_none().to_string()}
-                onclick={actions.changing(move || PageEvent::Drawer(next))}
-            >
+            <button data-drawer={drawer.id()} aria-expanded={next.is_none().to_string()} {onclick}>
                 { words::drawer(drawer) }
                 { state }
             </button>

@@ -42,5 +42,6 @@ mod timebar;
 mod timeline;
 mod topbar;
 mod trial;
+mod typing;
 mod unsaved;
 mod watches;

@@ -15,6 +15,8 @@ pub(crate) const ADD_ANSWER: Text = text!("Add an answer");
 pub(crate) const ANSWER: Text = text!("to a question" => "Answer");
 pub(crate) const RIGHT: Text = text!("an answer" => "correct");
 pub(crate) const NEEDS_ANSWERS: Text = text!("A question needs two different answers.");
+pub(crate) const NEEDS_TEXT: Text = text!("Readers do not see this question until it has a text.");
+pub(crate) const AWAITED: Text = text!("Text for the form that is opening");
 pub(crate) const MOVE: Text = text!("a note" => "Move here");
 pub(crate) const MOVE_TITLE: Text =
     text!("Move the note to the stage, server and box on the screen");

@@ -6,7 +6,7 @@ use web_protocol::ExerciseAct;
 use yew::prelude::*;
 
 use super::challenge::{big, next_button, point};
-use crate::actions::{Actions, story, use_actions};
+use crate::actions::{Actions, browser, story, use_actions};
 use crate::model::page::{Page, PageEvent};
 use crate::model::story::StoryEvent;
 use crate::model::view_model::ViewModel;
@@ -50,7 +50,7 @@ pub(super) fn exercise(
     html! {
         <>
             { notices(actions, page) }
-            <Track attempt={attempt.clone()} />
+            <Track attempt={attempt.clone()} going_back={page.story.going_back} />
             <section class="say">
                 <div aria-live="polite">{ alert(attempt) }</div>
                 { buttons(actions, page, attempt, ended) }
@@ -71,30 +71,37 @@ fn go_back(actions: &Actions, lines: usize) -> Callback<MouseEvent> {
     actions.clicking(move |actions| story::practice(actions, ExerciseAct::GoBack(lines)))
 }
 
+/// Going back discards what the user has typed since, so a click only offers that.
+fn offer_going_back(actions: &Actions, kept: usize) -> Callback<MouseEvent> {
+    actions.changing(move || PageEvent::Story(StoryEvent::GoingBack(Some(kept))))
+}
+
 #[derive(Properties, PartialEq)]
 struct TrackProps {
     attempt: std::rc::Rc<ExerciseView>,
+    going_back: Option<usize>,
 }
 
-/// Draws a dot for each command. Going back discards what the user has typed since, so a click only offers that.
+/// Draws a dot for each command, and the question before going back.
 #[component]
-fn Track(TrackProps { attempt }: &TrackProps) -> Html {
+fn Track(TrackProps { attempt, going_back }: &TrackProps) -> Html {
     let actions = use_actions();
     let count = attempt.entries.len();
-    let picked = use_state_eq(|| None);
     use_effect_with(count, {
-        let picked = picked.setter();
-        move |_| picked.set(None)
+        let end_question = actions.dispatching(|()| PageEvent::Story(StoryEvent::GoingBack(None)));
+        move |_| end_question.emit(())
     });
-    let pick = |kept: Option<usize>| {
-        let picked = picked.setter();
-        Callback::from(move |_: MouseEvent| picked.set(kept))
-    };
+    let question = going_back.filter(|kept| *kept < count);
+    // The button that has led here can be far away.
+    use_effect_with(question, |_| {
+        browser::find(".going-back button:last-child").iter().for_each(|it| browser::focus(it));
+    });
+    let cancel = actions.changing(|| PageEvent::Story(StoryEvent::GoingBack(None)));
     let blames = attempt.verdict.as_ref().map_or(&[][..], |verdict| &verdict.blames);
     let command = |kept: usize| {
         let label = kept.checked_sub(1).map(|at| attempt.entries[at].label.as_str().into());
         let class = if blames.iter().any(|(at, _)| at + 1 == kept) { "been harm" } else { "been" };
-        point(class, (kept, count), label, pick(Some(kept)))
+        point(class, (kept, count), label, offer_going_back(&actions, kept))
     };
     html! {
         <div class={classes!("track", (count > 14).then_some("long"))}>
@@ -103,12 +110,12 @@ fn Track(TrackProps { attempt }: &TrackProps) -> Html {
             </ol>
             if count == 0 {
                 { within("p", "", words::NO_COMMANDS) }
-            } else if let Some(kept) = picked.filter(|kept| *kept < count) {
+            } else if let Some(kept) = question {
                 <div class="going-back" role="status">
                     <button class="strong" onclick={go_back(&actions, kept)}>
                         { words::discard_from(kept + 1) }
                     </button>
-                    { button("", words::CANCEL, pick(None)) }
+                    { button("", words::CANCEL, cancel) }
                 </div>
             }
         </div>
@@ -156,7 +163,7 @@ fn buttons(
 ) -> Html {
     let (count, hints) =
         (attempt.entries.len(), attempt.hints.len() + usize::from(!attempt.solution.is_empty()));
-    let mut buttons = vec![big(words::RESTART_EXERCISE, count > 0, go_back(actions, 0))];
+    let mut buttons = vec![big(words::RESTART_EXERCISE, count > 0, offer_going_back(actions, 0))];
     match ended {
         Some(verdict) if verdict.is_passed() => {
             buttons.extend([
@@ -166,10 +173,10 @@ fn buttons(
         }
         Some(verdict) => {
             let kept = verdict.blames.first().map_or(count, |(at, _)| *at);
+            let onclick =
+                if kept < count { offer_going_back(actions, kept) } else { go_back(actions, kept) };
             buttons.push(html! {
-                <button class="big strong" onclick={go_back(actions, kept)}>
-                    { words::try_again(kept + 1) }
-                </button>
+                <button class="big strong" {onclick}>{ words::try_again(kept + 1) }</button>
             });
         }
         None => {
@@ -268,7 +275,7 @@ fn debrief(actions: &Actions, attempt: &ExerciseView, verdict: &Verdict) -> Html
             vec![
                 within("i", "", at + 1),
                 around("div", "", text),
-                button("", words::BACK_BEFORE, go_back(actions, *at)),
+                button("", words::BACK_BEFORE, offer_going_back(actions, *at)),
             ],
         )
     };

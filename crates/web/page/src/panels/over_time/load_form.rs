@@ -11,19 +11,23 @@ use crate::model::address::Address;
 use crate::model::over_time::Choice;
 use crate::model::page::PageEvent;
 use crate::panels::text::{ToHtml as _, link, option, within};
+use crate::panels::typing::use_first_field;
 use crate::words::{CLOSE, SIZE_LESSONS, over_time as words};
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
     /// The values at first.
     pub(super) load: SteadyLoad,
+    /// Whether the user has opened the form.
+    pub(super) is_asked: bool,
 }
 
 /// The browser checks each number. The worker checks them again, and whether the load fits.
 #[component]
-pub(super) fn LoadForm(&Props { load }: &Props) -> Html {
+pub(super) fn LoadForm(&Props { load, is_asked }: &Props) -> Html {
     use_language();
     let actions = use_actions();
+    let form = use_node_ref();
     let fields = (*use_state(<[NodeRef; 5]>::default)).clone();
     let [rate, keys, value, duration, unit] = fields.clone();
     let largest = words::UNITS.iter().rfind(|(seconds, _)| load.seconds.is_multiple_of(*seconds));
@@ -34,6 +38,7 @@ pub(super) fn LoadForm(&Props { load }: &Props) -> Html {
         let inputs = fields.iter().filter_map(NodeRef::cast::<HtmlInputElement>);
         inputs.zip(values).for_each(|(input, value)| input.set_default_value(&value.to_string()));
     });
+    use_first_field(&form, is_asked);
     let onsubmit = {
         let actions = actions.clone();
         Callback::from(move |event: SubmitEvent| {
@@ -76,7 +81,7 @@ pub(super) fn LoadForm(&Props { load }: &Props) -> Html {
                     { CLOSE.html() }
                 </button>
             </header>
-            <form {onsubmit}>
+            <form ref={form} {onsubmit}>
                 <label>{ number(rate, |it| it.rate, None) }{ words::RATE.html() }</label>
                 <label>{ number(keys, |it| it.keys, None) }{ words::KEY_COUNT.html() }</label>
                 <label>

@@ -41,6 +41,8 @@ pub(crate) struct Props {
     timeline: Rc<Timeline>,
     /// The form for a load, if it is open.
     form: Option<SteadyLoad>,
+    /// Whether the user has opened that form.
+    is_form_asked: bool,
     /// A story chooses the time and the server.
     is_story: bool,
     has_settings: bool,
@@ -60,6 +62,7 @@ impl Props {
             servers: page.servers.clone(),
             timeline: page.timeline.clone(),
             form: has_form.then_some(page.over_time.load),
+            is_form_asked: page.over_time.has_form == Some(true),
             is_story,
             has_settings: chart.view.can_change && !page.is_embedded && !page.reads_run(),
             hidden: staging.map_or_default(|staging| staging.hide.clone()),
@@ -199,7 +202,7 @@ pub(crate) fn OverTime(props: &Props) -> Html {
                 is_story={props.is_story}
             />
             if let Some(load) = props.form {
-                <LoadForm {load} />
+                <LoadForm {load} is_asked={props.is_form_asked} />
             }
         </div>
     }

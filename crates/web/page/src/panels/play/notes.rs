@@ -5,14 +5,15 @@
 
 use sim_view::timeline::BranchId;
 use sim_view::{Note, NoteText};
-use web_protocol::{Command, Move, Request, StepsAct};
+use web_protocol::{Command, Move, StepsAct};
 use yew::prelude::*;
 
-use super::step_form::editing;
+use super::step_form::{editing, send};
 use crate::actions::{Actions, browser, use_actions, use_engine};
 use crate::model::page::PageEvent;
 use crate::panels::field::Field;
 use crate::panels::text::{ToHtml as _, button, single};
+use crate::panels::typing::use_first_field;
 use crate::words::{EngineText, notes as words, steps};
 
 /// Draws a note, which leads to its moment and its picture.
@@ -41,7 +42,11 @@ pub(super) fn draw(
                 onclick={showing(actions.sending(Command::Go(Move::Note(step, nth))))}
             >
                 <small>{ words::label(engine, written, is_shared) }</small>
-                <bdi>{ &written.words.text }</bdi>
+                if written.words.text.is_empty() {
+                    <i>{ words::NEEDS_TEXT.html() }</i>
+                } else {
+                    <bdi>{ &written.words.text }</bdi>
+                }
             </button>
             <button
                 class="plain"
@@ -63,10 +68,6 @@ pub(super) fn add_button(actions: &Actions, branch: BranchId, step: usize) -> Ht
     button("add-note", words::ADD, single(add))
 }
 
-fn send(actions: &Actions, branch: BranchId, act: StepsAct) {
-    actions.try_to(Request::EditSteps(branch, act));
-}
-
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
     pub(super) branch: BranchId,
@@ -80,6 +81,8 @@ pub(super) fn NoteForm(&Props { branch, ref note }: &Props) -> Html {
     // Frames lag behind the user's typing, so the form has its own text.
     let typed = use_mut_ref(|| note.words.clone());
     let redraw = use_force_update();
+    let form = use_node_ref();
+    use_first_field(&form, true);
     let change = {
         let actions = actions.clone();
         let typed = typed.clone();
@@ -90,6 +93,17 @@ pub(super) fn NoteForm(&Props { branch, ref note }: &Props) -> Html {
         })
     };
     let NoteText { text, answers, right } = typed.borrow().clone();
+    // The answers that the form opens with leave the focus on the text.
+    let first_count = *use_memo((), |()| answers.len());
+    use_effect_with(answers.len(), move |count| {
+        // *Make it a question* adds two answers.
+        let first_new = if *count == 2 && first_count == 0 { 1 } else { *count };
+        if *count > first_count {
+            browser::find(&format!(".step-form .answer:nth-of-type({first_new}) input"))
+                .iter()
+                .for_each(|it| browser::focus(it));
+        }
+    });
     let answer = |(at, text): (usize, &String)| {
         html! {
             <div class="answer">
@@ -116,7 +130,7 @@ pub(super) fn NoteForm(&Props { branch, ref note }: &Props) -> Html {
         let change = change.clone();
         let close = close.clone();
         Callback::from(move |event| {
-            change.emit(Edit::Text(String::new()));
+            change.emit(Edit::Delete);
             close.emit(event);
         })
     };
@@ -131,7 +145,7 @@ pub(super) fn NoteForm(&Props { branch, ref note }: &Props) -> Html {
         .clicking(move |actions| send(actions, branch, StepsAct::MoveNote(actions.page().look())));
     let more = if answers.is_empty() { words::ASK } else { words::ADD_ANSWER };
     html! {
-        <form class="step-form" {onsubmit}>
+        <form class="step-form" ref={form} {onsubmit}>
             <div class="step-fields">
                 <p>{ words::label(engine, note, false) }</p>
                 <Field
@@ -176,6 +190,7 @@ enum Edit {
     /// Marks an answer as the right one, or takes that mark away.
     Right(usize),
     AddAnswer,
+    Delete,
 }
 
 impl Edit {
@@ -184,6 +199,7 @@ impl Edit {
             Edit::Text(text) => words.text = text,
             Edit::Answer(at, text) => words.answers[at] = text,
             Edit::Right(at) => words.right = (words.right != Some(at)).then_some(at),
+            Edit::Delete => *words = NoteText::default(),
             Edit::AddAnswer => {
                 words.answers.resize((words.answers.len() + 1).max(2), String::new());
             }

@@ -18,6 +18,7 @@ use crate::actions::{Actions, browser, use_actions, use_engine};
 use crate::model::page::PageEvent;
 use crate::panels::field::Field;
 use crate::panels::text::{ToHtml as _, option, single};
+use crate::panels::typing::{self, use_first_field};
 use crate::words::{self, steps};
 
 /// The name of the fields that *Done* sends. The other fields take effect at once.
@@ -30,8 +31,28 @@ pub(super) fn editing(actions: &Actions, branch: BranchId, act: StepsAct) -> Cal
         if matches!(act, StepsAct::Change(_) | StepsAct::Switch) {
             actions.dispatch(PageEvent::Acted);
         }
-        actions.try_to(Request::EditSteps(branch, act.clone()));
+        send(actions, branch, act.clone());
     }))
+}
+
+/// Edits the steps of a branch. If that opens a form, the form gets what the user types from now on.
+pub(super) fn send(actions: &Actions, branch: BranchId, act: StepsAct) {
+    let opens_form = matches!(
+        act,
+        StepsAct::OpenStep(_)
+            | StepsAct::OpenInsert(_)
+            | StepsAct::OpenSettings
+            | StepsAct::AddNote(..)
+            | StepsAct::OpenNote(..)
+    );
+    if opens_form {
+        typing::await_form();
+    }
+    actions.try_or_else(Request::EditSteps(branch, act), move || {
+        if opens_form {
+            typing::end_wait();
+        }
+    });
 }
 
 /// The commands that were typed into forms without *Done* or *Cancel*. A form opens with them again.
@@ -78,6 +99,7 @@ pub(super) struct Props {
 pub(super) fn Form(Props { drafts, form, branch }: &Props) -> Html {
     let (actions, error) = (use_actions(), use_state_eq(|| None));
     let (element, draft) = (use_node_ref(), use_memo(form.clone(), |form| drafts.of(form)));
+    use_first_field(&element, true);
     let (drafts, own) = (drafts.clone(), form.clone());
     let set_draft = Callback::from(move |texts| drafts.set(&own, texts));
     let send = sender(&actions, *branch, error.setter(), set_draft.reform(|()| Vec::new()));

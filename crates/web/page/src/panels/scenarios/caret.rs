@@ -31,11 +31,13 @@ pub(super) fn remember(before: &str) {
     LAST.set(before.to_owned());
 }
 
-/// Puts the caret back where it was before the last run, if the text up to there is the same.
+/// Focuses the text. The caret goes back to where it was before the last run, if the text up to there is the same.
 pub(super) fn restore(area: &HtmlTextAreaElement) {
     let before = LAST.take();
     if !before.is_empty() && area.value().starts_with(&before) {
         select(area, before.len()..before.len());
+    } else {
+        crate::actions::browser::focus(area);
     }
 }
 

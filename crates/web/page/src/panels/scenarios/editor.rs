@@ -4,6 +4,7 @@
 
 use std::rc::Rc;
 
+use gloo::timers::callback::Timeout;
 use phrase::{Phrase, Say as _, Text};
 use sim_view::Node;
 use wasm_bindgen::JsCast;
@@ -46,7 +47,10 @@ pub(crate) fn Editor(props: &Props) -> Html {
         }
     });
     let area = place.clone();
-    use_effect_with((), move |()| area.cast().iter().for_each(caret::restore));
+    // The dialog takes the focus after this effect, and the text may have yet to come.
+    use_effect_with(props.draft.is_some() || now.is_some(), move |_| {
+        Timeout::new(0, move || area.cast().iter().for_each(caret::restore)).forget();
+    });
     let Some(draft) = props.draft.as_ref().map(|it| &it.text).or(now.as_ref()) else {
         return html! { <p role="status">{ words::TEXT_WAIT.html() }</p> };
     };

@@ -231,3 +231,14 @@ fn the_note_of_a_link_from_0_9_0_is_shown_through_its_step() {
     assert_eq!(tab.told(), note);
     assert_eq!(Tab::of_link(&tab.shared()).told(), note, "in a new link too");
 }
+
+#[test]
+fn question_without_a_text_keeps_its_answers() {
+    let mut tab = Tab::after_moves("etcd", "Write");
+    let question = NoteText { answers: vec!["yes".into(), "no".into()], ..NoteText::default() };
+    tab.add_note(0, look("storage"), question.clone());
+    tab.add_note(0, look("storage"), NoteText { answers: vec![String::new()], ..words("") });
+    let mut tab = tab.reloaded();
+    assert_eq!(Vec::from_iter(tab.row(0).notes.into_iter().map(|note| note.words)), [question]);
+    assert!(!tab.text().contains("yes") && tab.frame().notes.is_none(), "readers do not see it");
+}
