@@ -37,7 +37,8 @@ const BRANCH_DISKS = {
  * each session must still have. The last session is the one that was open. All have head format 8; 20486b24 added the
  * list of sessions and the console journal, and e675a622 the skipped fsyncs. `typed` has the lines of a session's journal.
  * The core's disks and branches with disks are released formats since 7279a67f. `inBranch` has another branch's values.
- * Steps, notes, edits and a replica's directory are released formats since 4e047c65.
+ * Steps, notes, edits and a replica's directory are released formats since 4e047c65, and curves, outcomes as values and
+ * `replica.state` since 4d1a8ef5.
  */
 const SAMPLES = [
   {
@@ -76,6 +77,7 @@ const SAMPLES = [
   { release: "7279a67f", file: "7279a67f/etcd-and-ensemble.json.gz", sessions: [TYPED_ETCD, TYPED_ENSEMBLE] },
   { release: "7279a67f", file: "7279a67f/branch-disks.json.gz", sessions: [BRANCH_DISKS] },
   { release: "4e047c65", file: "4e047c65/etcd-and-ensemble.json.gz", sessions: [TYPED_ETCD, TYPED_ENSEMBLE] },
+  { release: "4d1a8ef5", file: "4d1a8ef5/etcd-and-ensemble.json.gz", sessions: [TYPED_ETCD, TYPED_ENSEMBLE] },
 ];
 
 /** Files from `window.quorarium.save()`, with the session that each must still have. */
@@ -95,6 +97,7 @@ const SAVED_FILES = [
   { file: "7279a67f/saved-cluster.bin", ...TYPED_ETCD },
   { file: "7279a67f/branch-disks.bin", ...BRANCH_DISKS },
   { file: "4e047c65/saved-cluster.bin", ...TYPED_ETCD },
+  { file: "4d1a8ef5/saved-cluster.bin", ...TYPED_ETCD },
 ];
 
 /** The releases whose `expected.json` has links to recordings, and the number of those links. */
@@ -106,6 +109,7 @@ const LINKS = [
   { release: "e675a622", count: 1, exitCode: 1 },
   { release: "7279a67f", count: 1 },
   { release: "4e047c65", count: 1 },
+  { release: "4d1a8ef5", count: 1 },
 ];
 
 /** The commits with an edited run as a file and as a link. They have groups of lines, notes and edits. */
@@ -122,6 +126,9 @@ const EDITED_OUTCOMES = ["7627cdee"];
 
 /** The commits with the curves of a load, and of its original in a second branch. */
 const CURVES = ["b0f818e4"];
+
+/** The default steady load, rerun with auto-compaction. */
+const LOAD_WITH_CURVES = { file: "4d1a8ef5/load-with-curves.bin", linkAndRows: "4d1a8ef5/load-with-curves.json" };
 
 /** Welcome's shared run, after its first write was left out and its crash was moved one stage later. */
 const EDITED_EXAMPLE = {
@@ -412,6 +419,29 @@ async function editedExampleOpens({ address }) {
   });
 }
 
+async function loadWithCurvesOpens({ address }) {
+  const { link, rows, sizes } = JSON.parse(await readFile(join(FOLDER, LOAD_WITH_CURVES.linkAndRows)));
+  const hasRun = async (visitor) => {
+    await hasRows(visitor, rows);
+    // The release's last rows are no samples: they have the time at which it stopped, and its last write's duration.
+    const isSize = sizes[0].split(",").map((column) => !["time_s", "slowest_write_ms"].includes(column));
+    const values = (row) => row.split(",").filter((_, at) => isSize[at]).join();
+    const samples = new Set((await visitor.call("metrics")).split(/\r?\n/).map(values));
+    same(sizes.filter((row) => !samples.has(values(row))), [], "the stored sizes that are missing");
+  };
+  await withSharedRun(address + link, hasRun);
+  const bytes = [...(await readFile(join(FOLDER, LOAD_WITH_CURVES.file)))];
+  await inWindow(async (context) => {
+    const visitor = await Visitor.arrive(context, address);
+    await visitor.page.evaluate((bytes) => window.quorarium.load(new Blob([Uint8Array.from(bytes)])), bytes);
+    await visitor.call("pause");
+    await hasRun(visitor);
+    await visitor.press("Over time");
+    await visitor.page.locator("[data-lane=database]").getByText(/^original: /).waitFor();
+    same(visitor.noise, [], "errors in the browser's console");
+  });
+}
+
 /** Opens a link in the reader. */
 function withSharedRun(link, test) {
   return inWindow(async (context) => {
@@ -470,7 +500,7 @@ async function allListed() {
   listed.push(...UNFINISHED_EDITS.map((commit) => `${commit}/unfinished-edit.bin`));
   listed.push(...EDITED_OUTCOMES.map((commit) => `${commit}/edited-outcomes.bin`));
   listed.push(...CURVES.map((commit) => `${commit}/curves.bin`));
-  listed.push(EDITED_EXAMPLE.file, EDITED_EXAMPLE.linkAndRows);
+  listed.push(...[EDITED_EXAMPLE, LOAD_WITH_CURVES].flatMap(({ file, linkAndRows }) => [file, linkAndRows]));
   listed.push(...LINKS.map(({ release }) => `${release}/expected.json`));
   same(listed.sort(), found.filter((name) => /\.(gz|bin|json)$/.test(name)).sort(), "the samples in the tables");
 }
@@ -586,6 +616,7 @@ export const releases = [
     claim: "the edited run of 4e047c65 opens with its title, its note and its edits, as a link and as a file",
     test: editedExampleOpens,
   },
+  { claim: "the load of 4d1a8ef5 opens with its curves, as a link and as a file", test: loadWithCurvesOpens },
   ...DETAILS.map((details) => ({
     claim: `the links of an earlier release open their boxes, records and pages: ${details.file}`,
     test: (place) => detailsOpen(place, details),

@@ -26,17 +26,18 @@ const CORRECTED: [(&str, &str); 3] = [
 const DISK_OPERATIONS: &str = include_str!("../released/disk-operations.txt");
 
 /// Each release's folder, with the number of its scenarios other than exercises, and its recordings.
-const RELEASES: [(&str, usize, &[&str]); 6] = [
+const RELEASES: [(&str, usize, &[&str]); 7] = [
     ("20486b24", 55, &["etcd-recording.scn", "zookeeper-recording.scn"]),
     ("e50df9f5", 55, &["etcd-recording.scn", "stand-in-recording.scn"]),
     ("7516808a", 76, &["etcd-recording.scn"]),
     ("e675a622", 81, &["etcd-recording.scn"]),
     ("7279a67f", 86, &["etcd-recording.scn"]),
     ("4e047c65", 86, &["etcd-recording.scn"]),
+    ("4d1a8ef5", 89, &["etcd-recording.scn"]),
 ];
 
 /// The releases that have exercises.
-const WITH_EXERCISES: [&str; 4] = ["7516808a", "e675a622", "7279a67f", "4e047c65"];
+const WITH_EXERCISES: [&str; 5] = ["7516808a", "e675a622", "7279a67f", "4e047c65", "4d1a8ef5"];
 
 /// The releases that have an `attempts.json`.
 const WITH_ATTEMPTS: [&str; 1] = ["7516808a"];
@@ -89,6 +90,7 @@ const COMMANDS: [(&str, &[&str]); 20] = [
             "run %e675a622/etcd-recording.scn",
             "run %7279a67f/etcd-recording.scn",
             "run %4e047c65/etcd-recording.scn",
+            "run %4d1a8ef5/etcd-recording.scn",
         ],
     ),
     ("bugs", &["bugs"]),

@@ -3,7 +3,7 @@
 use super::*;
 
 /// Each sample with its number of notices. The simpler disk operations of releases up to 0.9 do not show in every run.
-const SAMPLES: [(&str, usize); 7] = [
+const SAMPLES: [(&str, usize); 8] = [
     ("e50df9f5/saved-cluster.bin", 1),
     ("721b10d6/host-disk.bin", 1),
     ("7516808a/saved-cluster.bin", 1),
@@ -11,6 +11,7 @@ const SAMPLES: [(&str, usize); 7] = [
     ("1490fbe8/branch-disks.bin", 0),
     ("7279a67f/saved-cluster.bin", 0),
     ("4e047c65/saved-cluster.bin", 0),
+    ("4d1a8ef5/saved-cluster.bin", 0),
 ];
 
 /// Opens a release's file as a stored session.
