@@ -1,7 +1,7 @@
 // The requests of a recording: listed, filtered, and a click goes to their moment.
 
 import { Visitor, check, inWindow, same, until } from "./harness.mjs";
-import { accessible, onEveryScreen, picture } from "./looks.mjs";
+import { accessible, fromTopBar, onEveryScreen, picture } from "./looks.mjs";
 
 const RECORDING = `# Recording: 312ms is 2026-09-21T09:14:07.102Z at speed 1
 cluster etcd nodes=1
@@ -20,6 +20,24 @@ async function openRequests(visitor) {
   await visitor.drawer("events");
   await page.locator("#drawer").getByRole("button", { name: "Requests" }).click();
   await page.getByRole("button", { name: "Run the remaining requests" }).click();
+}
+
+async function asksBeforeSharing(context, address) {
+  const visitor = await Visitor.arrive(context, address);
+  const { page } = visitor;
+  await page.evaluate(() => {
+    window.copied = [];
+    navigator.clipboard.writeText = async (text) => window.copied.push(text);
+  });
+  await visitor.call("load", RECORDING);
+  await fromTopBar(visitor, "Share");
+  await page.getByRole("alert").getByText("Real clients have used this cluster").waitFor();
+  await accessible(visitor, "the question of Share");
+  await picture(visitor, "laptop", "share-real-traffic");
+  const links = async () => [await page.locator(".link-box").count(), await page.evaluate(() => window.copied.length)];
+  same(await links(), [0, 0], "links that are shown and copied before the answer");
+  await visitor.press("Copy the link anyway");
+  await until("the link", async () => (await links()).every((count) => count === 1));
 }
 
 async function findRequests(context, address) {
@@ -45,6 +63,10 @@ async function findRequests(context, address) {
 }
 
 export const requests = [
+  {
+    claim: "Share asks before it copies the requests of real clients",
+    test: ({ address }) => inWindow((context) => asksBeforeSharing(context, address)),
+  },
   { claim: "requests: a recording's requests are listed and filtered, and a click goes to their moment", test: ({ address }) => inWindow((context) => findRequests(context, address)) },
   ...onEveryScreen("requests: the list fits the screen and breaks no accessibility rule", async (visitor, screen) => {
     await openRequests(visitor);

@@ -47,8 +47,8 @@ pub(crate) enum Command {
     /// Prints each server's address, then `ready`. Inject faults by typing scenario commands, such as `crash leader`,
     /// or with `quorarium do`. Ctrl+C stops the cluster and prints a link that replays the run.
     ///
-    /// Does not mask passwords, tokens or values: the recording and the link contain every request. If the run has a
-    /// credential or a Kubernetes Secret, the link is printed only with --link.
+    /// Does not mask passwords, tokens or values: the recording and the link contain every request. Once a client has
+    /// sent one, the link is printed only with --link.
     #[command(after_long_help = example("quorarium serve --record run.scn"))]
     Serve(serve::Arguments),
     /// Stand in for the `etcd` program, with etcd's flags.

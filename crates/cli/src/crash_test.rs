@@ -13,7 +13,8 @@ use sim::view::{CrashCell, CrashGrid, CrashMode, CrashOptions, CrashRow, CrashVe
 use sim_tools::crash_test::{CrashTest, Run, Subject};
 
 use crate::failure::Failure;
-use crate::output::{Output, progress};
+use crate::link::{Consent, WITHHELD};
+use crate::output::{Output, progress, warn};
 use crate::scenario_file::read_scenario;
 
 #[derive(Debug, clap::Args)]
@@ -27,6 +28,8 @@ pub(crate) struct Arguments {
     /// Cut the power of only this server, such as n2 [default: all servers].
     #[arg(long, value_name = "SERVER", value_parser = server)]
     only: Option<Node>,
+    #[command(flatten)]
+    consent: Consent,
     /// Print JSON, with the scenario of each run.
     #[arg(long)]
     json: bool,
@@ -61,13 +64,14 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
         .and_then(|subject| CrashTest::new(subject, &options));
     let mut test =
         test.map_err(|why| Failure::Usage(format!("{}: {why}", arguments.file.display())))?;
+    let is_allowed = arguments.consent.allows(&scenario);
     let mut output = Output::new();
     if arguments.json {
-        write_json(&mut test, &mut output)?;
+        write_json(&mut test, is_allowed, &mut output)?;
     } else {
         while advance(&mut test).is_some() {}
         write_grid(test.grid(), &mut output)?;
-        write_result(&test, &mut output)?;
+        write_result(&test, is_allowed, &mut output)?;
     }
     output.finish()?;
     Ok(ExitCode::from(u8::from(test.grid().failed_runs > 0)))
@@ -90,7 +94,8 @@ fn advance(test: &mut CrashTest) -> Option<Run> {
     run
 }
 
-fn write_json(test: &mut CrashTest, output: &mut Output) -> Result<(), Failure> {
+/// Each run has its scenario only if that `is_allowed`.
+fn write_json(test: &mut CrashTest, is_allowed: bool, output: &mut Output) -> Result<(), Failure> {
     output.text("{\"action\":")?;
     output.part(&test.subject().line())?;
     output.text(",\"runs\":[")?;
@@ -107,7 +112,7 @@ fn write_json(test: &mut CrashTest, output: &mut Output) -> Result<(), Failure> 
             is_ok: run.failure.is_none(),
             failure: run.failure.as_deref(),
             real_server: run.difference.map(phrase::Text::english),
-            scenario: run.scenario().map(|scenario| scenario.to_string()),
+            scenario: run.scenario().filter(|_| is_allowed).map(|scenario| scenario.to_string()),
         })?;
     }
     output.text("],\"notices\":")?;
@@ -160,7 +165,7 @@ fn cell(cell: &CrashCell) -> String {
     format!("{mark} {} ({}){}", cell.read, cell.detail, if cell.differs { " †" } else { "" })
 }
 
-fn write_result(test: &CrashTest, output: &mut Output) -> Result<(), Failure> {
+fn write_result(test: &CrashTest, is_allowed: bool, output: &mut Output) -> Result<(), Failure> {
     let grid = test.grid();
     grid.conclusion.iter().try_for_each(|conclusion| output.line(conclusion))?;
     let Some(run) = grid.first_failure().and_then(|cell| test.repeat(cell)) else {
@@ -173,6 +178,10 @@ fn write_result(test: &CrashTest, output: &mut Output) -> Result<(), Failure> {
         mode.name(),
         run.failure.clone().unwrap_or_default()
     ))?;
+    if !is_allowed {
+        warn(WITHHELD);
+        return Ok(());
+    }
     let link = run
         .scenario()
         .and_then(|scenario| Link::new(scenario, 0, None, String::new()).encode().ok());

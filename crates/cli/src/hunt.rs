@@ -34,6 +34,7 @@ use self::line::Line;
 use self::seeds::Seeds;
 use self::summary::Summary;
 use crate::failure::Failure;
+use crate::link::Consent;
 use crate::output::{self, Output};
 use crate::scenario_file::read_scenario;
 use crate::{bugs, violation};
@@ -72,6 +73,8 @@ pub(crate) struct Arguments {
     /// Also print passing seeds, for example to compare fingerprints between searches.
     #[arg(long)]
     every_seed: bool,
+    #[command(flatten)]
+    consent: Consent,
     /// Print JSON lines.
     #[arg(long)]
     json: bool,
@@ -114,13 +117,14 @@ struct Shared {
     end: AtomicU64,
     stop_at_first: bool,
     every_seed: bool,
+    consent: Consent,
     busy_nanos: AtomicU64,
     is_over: AtomicBool,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     let (Some(file), Some(Seeds(seeds))) = (&arguments.file, arguments.seeds.clone()) else {
-        return merge::run(&arguments.merge, arguments.json).map(exit_code);
+        return merge::run(&arguments.merge, arguments.json, arguments.consent).map(exit_code);
     };
     let scenario = read_scenario(file)?;
     let scenario = seed_search::with_bugs(&scenario, &bugs::parse(&arguments.bug)?);
@@ -161,6 +165,7 @@ fn hunt_in(
         seeds,
         stop_at_first: arguments.stop_at_first || arguments.ranges.is_some(),
         every_seed: arguments.every_seed,
+        consent: arguments.consent,
         busy_nanos: AtomicU64::new(0),
         is_over: AtomicBool::new(false),
     };
@@ -198,9 +203,8 @@ impl Shared {
     /// Returns the output line for a seed, if it has one.
     fn line(&self, outcome: &Outcome, fails: bool) -> Option<Line> {
         match &outcome.run {
-            Ok(run) => {
-                (self.every_seed || fails).then(|| Line::of(run, &self.scenario_of(run.seed)))
-            }
+            Ok(run) => (self.every_seed || fails)
+                .then(|| Line::of(run, &self.scenario_of(run.seed), self.consent)),
             Err(panic) => Some(Line::Panicked { seed: outcome.seed, panic: panic.clone() }),
         }
     }
@@ -352,6 +356,7 @@ mod tests {
             seeds,
             stop_at_first: false,
             every_seed: false,
+            consent: Consent::default(),
             busy_nanos: AtomicU64::new(0),
             is_over: AtomicBool::new(false),
         };

@@ -11,6 +11,7 @@ use sim::scenario::{Question, Remark, Scenario};
 use sim::{World, console};
 use sim_tools::transcript::{Entry, EntryKind, Purge, Transcript, remarks};
 
+use crate::link::Consent;
 use crate::run::{FinalSizes, Incident, Summary, Verdict};
 use crate::{violation, watches};
 
@@ -149,6 +150,7 @@ impl Report {
         transcript: &Transcript,
         summary: Option<Summary>,
         until_ns: u64,
+        consent: Consent,
     ) -> Report {
         let operations = world.operations_at_end();
         let found = world.checks().results().violations();
@@ -171,7 +173,7 @@ impl Report {
             remarks: remarks(scenario, world, until_ns).filter_map(RemarkRow::of).collect(),
             unreached: None,
             expects: world.judgements().iter().map(Expect::of).collect(),
-            violations: found.iter().map(|one| violation::Row::of(one, whole)).collect(),
+            violations: found.iter().map(|one| violation::Row::of(one, whole, consent)).collect(),
             challenge: None,
             unannounced: found.iter().any(|one| !world.announces(one.invariant)),
             ops: Ops {
@@ -214,7 +216,7 @@ impl Answer {
         let EntryKind::Answered(ended) = &entry.what else { return None };
         let Ended { operation, at_ns, .. } = &**ended;
         let console::Answer { ok, output, error, .. } = console::answer_of(ended);
-        let (client, command) = (operation.client.external(), operation.command.to_string());
+        let (client, command) = (operation.client.external(), operation.command.without_bytes());
         Some(Answer {
             at_ns: *at_ns,
             client,

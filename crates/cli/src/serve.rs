@@ -3,11 +3,10 @@
 //! Each line on standard input is a scenario command, as with `quorarium do`. Ctrl+C, TERM, HUP or the command `end`
 //! stops the run. Closing standard input does not.
 //!
-//! The output often ends up in a CI log. A link contains every request, so a link with [`secrets`] needs `--link`.
+//! The link of a run that real clients have used needs `--link`.
 
 mod input;
 mod scene;
-mod secrets;
 
 use std::io::ErrorKind;
 use std::net::{IpAddr, Ipv4Addr};
@@ -22,6 +21,7 @@ use sim::scenario::Scenario;
 
 use self::scene::{SceneParser, Verdicts};
 use crate::failure::Failure;
+use crate::link::Consent;
 use crate::output::{Output, log, warn};
 use crate::scenario_file::read_scenario;
 use crate::{do_command, link};
@@ -75,9 +75,8 @@ pub(crate) struct Arguments {
     /// Record the run, including all client requests, to a new or empty scenario file.
     #[arg(long, value_name = "OUT.scn")]
     record: Option<PathBuf>,
-    /// At exit, print the link even if it may contain a credential or a Kubernetes Secret.
-    #[arg(long)]
-    link: bool,
+    #[command(flatten)]
+    consent: Consent,
 }
 
 fn speed(text: &str) -> Result<f64, String> {
@@ -143,7 +142,7 @@ pub(crate) fn run_with(
     // A panic was already reported.
     let Some(end) = cluster.run_until(signal) else { return Ok(ExitCode::FAILURE) };
     let code = verdicts.finish(end.report.as_ref());
-    finish(end, arguments.link)?;
+    finish(end, arguments.consent)?;
     code
 }
 
@@ -188,7 +187,7 @@ fn execute_input(cluster: &Control) {
 }
 
 /// Prints the scene's report, the fingerprint and the link that replays the run.
-fn finish(end: RunSummary, is_link_requested: bool) -> Result<(), Failure> {
+fn finish(end: RunSummary, consent: Consent) -> Result<(), Failure> {
     let RunSummary { scenario, recording, event, fingerprint, report, .. } = end;
     let mut output = Output::new();
     if let Some(report) = report {
@@ -207,7 +206,7 @@ fn finish(end: RunSummary, is_link_requested: bool) -> Result<(), Failure> {
     };
     let link = Link::new(scenario, event, Some(fingerprint), String::new());
     match link.encode() {
-        Ok(text) if is_link_requested || !secrets::in_scenario(&link.scenario) => {
+        Ok(text) if consent.allows_served(&link.scenario) => {
             let mut output = Output::new();
             output.line(&text)?;
             output.finish()?;
@@ -222,10 +221,7 @@ fn warn_of_withheld_link(recording: Option<&Path>) {
     // The option helps only the next run, but a recording gives the link of this run.
     let from_recording = recording
         .map_or_else(String::new, |path| format!(", or run `quorarium link {}`", path.display()));
-    warn(format_args!(
-        "the link is not printed, because the run may contain a credential or a Kubernetes Secret; pass --link to \
-         print it{from_recording}"
-    ));
+    warn(format_args!("{}{from_recording}", link::WITHHELD));
 }
 
 fn warn_of_missing_link(why: &str, recording: Option<&Path>) {

@@ -18,6 +18,7 @@ use sim_tools::seed_search;
 use sim_tools::shrink::Shrink;
 
 use crate::failure::Failure;
+use crate::link::Consent;
 use crate::output::{Output, progress, warn};
 use crate::scenario_file::{check_not_input, read_scenario};
 use crate::{bugs, link, violation};
@@ -42,6 +43,8 @@ pub(crate) struct Arguments {
     /// Write the scenario to this file, and print only its link.
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
+    #[command(flatten)]
+    consent: Consent,
     /// Print JSON.
     #[arg(long)]
     json: bool,
@@ -51,7 +54,7 @@ pub(crate) struct Arguments {
 #[derive(Serialize)]
 struct Report {
     scenario: String,
-    /// Missing if the scenario is too long for a link.
+    /// Missing if the scenario is too long for a link, or if the link is withheld.
     #[serde(skip_serializing_if = "Option::is_none")]
     link: Option<String>,
     promise: &'static str,
@@ -80,11 +83,13 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
         Failure::Usage(format!("{file}: {problem}; find a failing seed with `hunt`"))
     })?;
     let stopped_early = search(&mut shrink, arguments.runs);
-    let report = Report::of(&shrink, stopped_early);
+    let report = Report::of(&shrink, stopped_early, arguments.consent.allows(&scenario));
     if let Some(path) = &arguments.out {
         let failure = |error| Failure::Write { path: path.clone(), error };
         let mut file = ::serve::private_file::create(path).map_err(failure)?;
-        file.write_all(report.scenario.as_bytes()).map_err(failure)?;
+        file.write_all(shrink.scenario().to_string().as_bytes()).map_err(failure)?;
+    } else if report.scenario != shrink.scenario().to_string() {
+        warn("the scenario omits the messages of its calls; pass --out FILE to get one that runs");
     }
     report.write(arguments)?;
     Ok(ExitCode::SUCCESS)
@@ -112,12 +117,16 @@ fn search(shrink: &mut Shrink, runs: u32) -> bool {
 }
 
 impl Report {
-    fn of(shrink: &Shrink, stopped_early: bool) -> Report {
+    fn of(shrink: &Shrink, stopped_early: bool, is_allowed: bool) -> Report {
         let scenario: &Scenario = shrink.scenario();
-        let text = scenario.to_string();
-        let link = Link::new(scenario.clone(), 0, None, String::new()).encode();
+        let (text, link) = if is_allowed {
+            let link = Link::new(scenario.clone(), 0, None, String::new()).encode();
+            (scenario.to_string(), link.map_err(|error| link::why_none(&error)))
+        } else {
+            (format!("{scenario:#}"), Err(link::WITHHELD.to_owned()))
+        };
         Report {
-            link: link.inspect_err(|error| warn(link::why_none(error))).ok(),
+            link: link.inspect_err(|why| warn(why)).ok(),
             promise: shrink.invariant().id(),
             lines: text.lines().count(),
             servers: scenario.cluster.nodes,

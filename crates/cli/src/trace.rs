@@ -129,7 +129,7 @@ fn events(record: &Record) -> Vec<Value> {
             vec![end]
         }
         TraceEvent::Requested { request, node, command, .. } => {
-            let name = format!("{command} at {node}");
+            let name = format!("{} at {node}", command.without_bytes());
             vec![span("b", CLIENTS, "request", request.to_string(), &name)]
         }
         TraceEvent::Ended { request, outcome, .. } => {

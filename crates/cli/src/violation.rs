@@ -6,6 +6,7 @@ use sim::link::{Link, LinkError};
 use sim::scenario::{Scenario, print_time};
 
 use crate::failure::Failure;
+use crate::link::{Consent, WITHHELD};
 
 /// Looks up the invariant that `option` selects by ID or name.
 pub(crate) fn parse_invariant(option: &str, word: &str) -> Result<Invariant, Failure> {
@@ -33,10 +34,11 @@ pub(crate) struct Row {
     revision: Option<i64>,
     records: Vec<Record>,
     detail: String,
-    /// Opens the web app just before the violation. Missing if the scenario is too long for a link.
+    /// Opens the web app just before the violation. Missing if the scenario is too long for a link, or if the link is
+    /// withheld.
     #[serde(skip_serializing_if = "Option::is_none")]
     link: Option<String>,
-    /// The reason why `link` is missing.
+    /// The line that says why `link` is missing.
     #[serde(skip)]
     without_link: Option<String>,
 }
@@ -90,12 +92,16 @@ impl Record {
 
 impl Row {
     /// Builds the row for a violation. `scenario` must have the seed of the run, and is `None` for a long recording.
-    pub(crate) fn of(violation: &Violation, scenario: Option<&Scenario>) -> Row {
+    pub(crate) fn of(violation: &Violation, scenario: Option<&Scenario>, consent: Consent) -> Row {
         let event_number = violation.event.saturating_sub(1);
-        let link = scenario.ok_or(LinkError::TooLarge).and_then(|scenario| {
-            Link::new(scenario.clone(), event_number, None, String::new()).encode()
-        });
-        let without_link = link.as_ref().err().map(ToString::to_string);
+        let link = match scenario {
+            Some(scenario) if !consent.allows(scenario) => Err(WITHHELD.to_owned()),
+            _ => scenario
+                .ok_or(LinkError::TooLarge)
+                .and_then(|it| Link::new(it.clone(), event_number, None, String::new()).encode())
+                .map_err(|why| format!("cannot create a link: {why}")),
+        };
+        let without_link = link.as_ref().err().cloned();
         Row {
             check: violation.invariant.id().to_owned(),
             name: violation.invariant.info().name.to_owned(),
@@ -110,6 +116,15 @@ impl Row {
             detail: violation.detail.to_string(),
             link: link.ok(),
             without_link,
+        }
+    }
+
+    /// Withholds the link of a row that was read from a file, unless `consent` allows it.
+    pub(crate) fn withhold_link(&mut self, consent: Consent) {
+        let is_allowed =
+            |link: &str| Link::decode(link).is_ok_and(|it| consent.allows(&it.scenario));
+        if self.link.take_if(|link| !is_allowed(link)).is_some() {
+            self.without_link = Some(WITHHELD.to_owned());
         }
     }
 
@@ -131,8 +146,7 @@ impl Row {
             format!("    written by {node} in {file}, {length} bytes at offset {offset}")
         }));
         lines.extend(self.link.iter().map(|link| format!("    replay in the web app: {link}")));
-        lines
-            .extend(self.without_link.iter().map(|why| format!("    cannot create a link: {why}")));
+        lines.extend(self.without_link.iter().map(|why| format!("    {why}")));
         lines
     }
 }

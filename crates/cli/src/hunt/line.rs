@@ -8,6 +8,7 @@ use sim_tools::seed_search::Run;
 
 use super::summary::Summary;
 use crate::failure::Failure;
+use crate::link::Consent;
 use crate::output::Output;
 use crate::violation;
 
@@ -41,8 +42,9 @@ pub(super) struct FinishedRun {
 
 impl Line {
     /// Builds the line for a run. `scenario` must reproduce that run.
-    pub(super) fn of(run: &Run, scenario: &Scenario) -> Line {
-        let rows = run.violations.iter().map(|one| violation::Row::of(one, Some(scenario)));
+    pub(super) fn of(run: &Run, scenario: &Scenario, consent: Consent) -> Line {
+        let rows =
+            run.violations.iter().map(|one| violation::Row::of(one, Some(scenario), consent));
         let unmet = run.unmet.iter().map(|one| format!("{}: {}", one.expectation, one.detail));
         Line::Finished(FinishedRun {
             seed: run.seed,
@@ -63,6 +65,13 @@ impl Line {
             lost_writes: run.losses.iter().map(violation::LossRow::of).collect(),
             unfired: run.faults_without_effect().iter().map(str::to_owned).collect(),
         })
+    }
+
+    /// Withholds the links of a line that was read from a file, unless `consent` allows them.
+    pub(super) fn withhold_links(&mut self, consent: Consent) {
+        if let Line::Finished(run) = self {
+            run.violations.iter_mut().for_each(|row| row.withhold_link(consent));
+        }
     }
 
     /// Returns the seed, or `None` for the summary.

@@ -14,13 +14,14 @@ use sim::scenario::{decode_text, split_lines};
 use super::line::Line;
 use super::summary::Summary;
 use crate::failure::Failure;
+use crate::link::Consent;
 use crate::output::Output;
 
 /// A file without a JSON object in this many bytes is rejected before the rest is read.
 const HEAD_BYTES: usize = 4096;
 
 /// Prints the seeds from all files in order, then the summary. Returns whether all seeds passed.
-pub(super) fn run(files: &[PathBuf], is_json: bool) -> Result<bool, Failure> {
+pub(super) fn run(files: &[PathBuf], is_json: bool, consent: Consent) -> Result<bool, Failure> {
     let (mut seeds, mut summaries) = (Vec::new(), Vec::new());
     for path in files {
         let read = |error| Failure::Read { path: path.clone(), error };
@@ -33,6 +34,7 @@ pub(super) fn run(files: &[PathBuf], is_json: bool) -> Result<bool, Failure> {
     }
     let summary = Summary::merge(summaries)?;
     seeds.sort_by_key(Line::seed);
+    seeds.iter_mut().for_each(|line| line.withhold_links(consent));
     let mut output = Output::new();
     seeds.iter().try_for_each(|line| line.write(is_json, &mut output))?;
     summary.write(is_json, &mut output)?;

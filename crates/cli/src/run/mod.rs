@@ -25,6 +25,7 @@ use self::metrics_file::MetricsFile;
 pub(crate) use self::sizes::FinalSizes;
 pub(crate) use self::summary::Summary;
 use crate::failure::Failure;
+use crate::link::Consent;
 use crate::long_file::LongFile;
 use crate::output::Output;
 use crate::report::Report;
@@ -68,6 +69,8 @@ pub(crate) struct Arguments {
     /// List every response to an external client, even in a long recording.
     #[arg(long)]
     all: bool,
+    #[command(flatten)]
+    consent: Consent,
     /// Print JSON.
     #[arg(long)]
     json: bool,
@@ -112,7 +115,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     let (incidents, more_incidents) = incidents.finish(&world);
     let mut summary_lines = summary.as_ref().map_or_default(Summary::lines);
     summary_lines.extend(incidents::lines(&incidents, more_incidents));
-    let mut report = Report::of(&world, &scenario, &transcript, summary, until_ns);
+    let mut report =
+        Report::of(&world, &scenario, &transcript, summary, until_ns, arguments.consent);
     (report.challenge, report.incidents, report.more_incidents) =
         (verdict, incidents, more_incidents);
     // A run that was stopped early has not had the time for its steps.

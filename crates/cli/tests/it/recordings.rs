@@ -67,7 +67,8 @@ fn a_write_error_ends_the_recording_after_a_whole_line_and_the_cluster_continues
     for (options, put) in ENGINES {
         let folder = scratch("record-full");
         // Two blocks are 1,024 or 2,048 bytes, depending on the shell.
-        let script = format!("ulimit -f 2; exec \"$0\" serve --port 0 {options} --record run.scn");
+        let script =
+            format!("ulimit -f 2; exec \"$0\" serve --link --port 0 {options} --record run.scn");
         let (mut running, value) = (Running::start(&folder, &script), "v".repeat(300));
         for number in 0..8 {
             running.enter(&format!("{put}{number} {value}"));

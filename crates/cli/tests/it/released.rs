@@ -87,7 +87,7 @@ const COMMANDS: [(&str, &[&str]); 20] = [
             "run %20486b24/etcd-recording.scn",
             "run %e50df9f5/etcd-recording.scn",
             "run %7516808a/etcd-recording.scn",
-            "run %e675a622/etcd-recording.scn",
+            "run %e675a622/etcd-recording.scn --link",
             "run %7279a67f/etcd-recording.scn",
             "run %4e047c65/etcd-recording.scn",
             "run %4d1a8ef5/etcd-recording.scn",

@@ -32,7 +32,7 @@ struct Serving {
 impl Serving {
     fn start(recording: &Path, options: &[&str]) -> Serving {
         let mut process = Command::new(env!("CARGO_BIN_EXE_quorarium"))
-            .args(["serve", "--port", "0", "--record"])
+            .args(["serve", "--link", "--port", "0", "--record"])
             .arg(recording)
             .args(options)
             .stdin(Stdio::piped())

@@ -80,7 +80,7 @@ fn send(server: &World, commands: impl Iterator<Item = Command>) {
     let mut world = server.clone();
     for command in commands {
         let does = ClientCall::ask(Node(1), command);
-        let action = Action::External(ExternalAction { client: 1, does });
+        let action = Action::External(ExternalAction::real(1, does));
         let line = action.to_string();
         let read = parse_command(&line, world.spec().context());
         assert!(read.is_ok_and(|read| read == action), "a recording cannot have the line {line}");

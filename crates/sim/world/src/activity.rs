@@ -226,7 +226,8 @@ impl Activity {
         for over_ns in self.campaigns.values_mut().filter_map(|one| one.over_ns.as_mut()) {
             *over_ns = at_ns;
         }
-        if let Action::External(ExternalAction { client, does: ClientCall::Lost(request) }) = action
+        if let Action::External(ExternalAction { client, does: ClientCall::Lost(request), .. }) =
+            action
             && let Some(requests) =
                 self.clients.iter_mut().find(|one| one.client == Client::External(*client))
         {

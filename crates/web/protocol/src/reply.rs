@@ -25,6 +25,8 @@ pub enum Answer {
         link: String,
         /// The link with the steps that are left out and the commands that are commented out, if there are any.
         with_original: Option<String>,
+        /// Whether they have the requests of real clients, so that the user must agree before they are shown or copied.
+        needs_consent: bool,
     },
     /// The number of actions received from the followed cluster, and the commands to send to it.
     Followed(usize, Vec<(RequestId, String)>),

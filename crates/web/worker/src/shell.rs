@@ -359,7 +359,8 @@ impl Shell {
         if now_ms < self.renew_at_ms.get() {
             return;
         }
-        let link = self.session.borrow().as_ref().and_then(|session| session.run().link().ok());
+        let link =
+            self.session.borrow().as_ref().and_then(|session| session.run().link_for_report());
         LIFELINE.with(|lifeline| *lifeline.borrow_mut() = link);
         // Encoding a long run is slow, so limit it to 1% of the time.
         let took_ms = self.now_ms() - now_ms;

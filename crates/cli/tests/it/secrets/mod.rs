@@ -4,6 +4,7 @@
 mod bit_flips;
 mod marker;
 mod modes;
+mod recordings;
 mod sample;
 mod serve;
 

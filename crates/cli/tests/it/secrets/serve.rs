@@ -1,4 +1,4 @@
-//! Checks that `serve` keeps credentials and Kubernetes Secrets out of its output, which a CI log stores.
+//! Checks that `serve` keeps the requests of real clients out of its output, which a CI log stores.
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::TcpStream;
@@ -18,8 +18,8 @@ use crate::stand_in::try_post;
 const ETCD: &str = "cluster etcd nodes=1";
 const ZOOKEEPER: &str = "cluster zookeeper";
 
-const WITHHELD: &str = "quorarium: the link is not printed, because the run may contain a credential or a Kubernetes \
-                        Secret; pass --link to print it";
+const WITHHELD: &str = "quorarium: the link is not printed, because it would contain the requests of real clients; \
+                        pass --link to print it";
 
 fn has_link(ended: &Ended) -> bool {
     ended.output.contains("#s1=") || ended.error.contains("#s1=")
@@ -36,9 +36,19 @@ fn served(name: &str, scenario: &str) -> Ended {
     Running::serve(&folder, "run.scn").end(Signal::TERM)
 }
 
-/// Asserts that each line is enough to withhold the link.
+/// Asserts that each line is enough to withhold the link, as a real client's line or else as a typed command.
 fn assert_each_withholds(name: &str, cluster: &str, lines: &[String]) {
-    let withholds = |line: &&String| is_withheld(&served(name, &format!("{cluster}\n{line}\n")));
+    let folder = scratch(&format!("secrets-serve-typed-{name}"));
+    write(&folder, "run.scn", cluster);
+    let withholds = |line: &&String| {
+        if line.starts_with("client ") {
+            return is_withheld(&served(name, &format!("{cluster}\n{line}\n")));
+        }
+        let mut serve = Running::serve(&folder, "run.scn");
+        // A request that the server rejects is recorded too.
+        serve.run_do(&[line]);
+        is_withheld(&serve.end(Signal::TERM))
+    };
     let printed: Vec<&String> = lines.iter().filter(|line| !withholds(line)).collect();
     assert!(printed.is_empty(), "{} of {}: {printed:#?}", printed.len(), lines.len());
 }
@@ -83,6 +93,7 @@ fn kubernetes_secrets_withhold_the_link_in_every_encoding() {
         format!("put /clusters/one/secrets/shop/login {SECRET}"),
         put("moved", &protobuf_secret(1)),
         put("moved", &json_secret(1)),
+        put("/registry/configmaps/shop/settings", PASSWORD.as_bytes()),
         put("moved", spaced.as_bytes()),
         put("moved", &cbor_object("Secret")),
         put("moved", b"k8s:enc:aescbc:v1:key1:ciphertext"),
@@ -116,24 +127,6 @@ fn zookeeper_commands_with_credentials_withhold_the_link() {
         format!("set {KEY} {SECRET}"),
     ];
     assert_each_withholds("zookeeper", ZOOKEEPER, &lines);
-}
-
-#[test]
-fn secrets_outside_a_scenario_s_requests_withhold_the_link() {
-    let lines = [
-        format!("expect value {KEY} {SECRET}"),
-        format!("0s expect holds n1 {KEY} {SECRET}"),
-        format!("0s expect watch put {KEY} {SECRET}"),
-        format!("0s expect answer 'get {KEY}' {SECRET}"),
-        format!("0s when value {KEY} {SECRET} note Stored."),
-    ];
-    assert_each_withholds("scenario", ETCD, &lines);
-    let with_digest = format!("{ZOOKEEPER} superDigest=super:{DIGEST}");
-    for scenario in
-        [format!("{ZOOKEEPER}\nexpect answer 'addauth digest ann:{PASSWORD}' OK"), with_digest]
-    {
-        assert!(is_withheld(&served("scenario", &scenario)), "{scenario}");
-    }
 }
 
 #[test]
@@ -227,28 +220,15 @@ fn zookeeper_frames_with_credentials_withhold_the_link() {
 }
 
 #[test]
-fn a_run_without_secrets_prints_its_link() {
-    let etcd = [
-        "# The password is in the vault.".to_owned(),
-        "put greeting hello".to_owned(),
-        "get /registry/secrets/ --prefix".to_owned(),
-        format!("del {KEY}"),
-        format!(r#"txn if 'mod("{KEY}") = "0"' then 'put a 1'"#),
-        put("/registry/configmaps/shop/settings", &cbor_object("ConfigMap")),
-        call("Auth/UserAdd", &[field(1, "without-password")]),
-        call("Auth/RoleAdd", &[field(1, "reader")]),
-        format!("{} --common-name=ann", call("KV/Range", &[field(1, "a")])),
-        "expect value greeting hello".to_owned(),
-    ];
-    let ended = served("plain", &format!("{ETCD}\n{}", etcd.join("\n")));
-    assert!(has_link(&ended) && ended.error.is_empty(), "{}", ended.error);
-
-    let mut serve = Running::serve(&scratch("secrets-serve-plain"), "--zookeeper");
-    let (_, session) = connect(&serve, 0);
-    let (stream, resumed) = connect(&serve, session);
-    assert_eq!(resumed, session);
-    exchange(&stream, create(Writer::default().int(1).int(1), "world", "anyone").int(0));
-    serve.enter("setAcl /a ip:127.0.0.1:r,world:anyone:r");
+fn a_run_without_real_clients_prints_its_link() {
+    let folder = scratch("secrets-serve-plain");
+    write(
+        &folder,
+        "run.scn",
+        &format!("{ETCD}\nput greeting hello\nclient 1 simulated on n1 get greeting"),
+    );
+    let mut serve = Running::serve(&folder, "run.scn");
+    serve.enter("crash n1");
     let ended = serve.end(Signal::INT);
     assert!(has_link(&ended) && ended.error.is_empty(), "{}", ended.error);
 }

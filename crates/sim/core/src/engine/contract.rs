@@ -89,9 +89,17 @@ pub trait Request: fmt::Display {
     /// Returns the form that a tile shows.
     fn label(&self) -> Label;
 
+    /// Returns the method of a `call`, whose text has an encoded message.
+    fn method(&self) -> Option<&str>;
+
+    /// Returns the text for output. That of a `call` has neither its message nor its token.
+    fn without_bytes(&self) -> String {
+        self.method().map_or_else(|| self.to_string(), |method| format!("call {method} …"))
+    }
+
     /// Describes the command on one short line, also if its text has an encoded message.
     fn in_words(&self) -> String {
-        self.to_string()
+        self.without_bytes()
     }
 
     /// Returns the key or path that the command reads or writes; the first, if there are several.

@@ -3,6 +3,9 @@
 //! `quorarium serve` records these lines. Each connection and each watch stream has its own client number. Unlike the
 //! console, an external client sets its own timeout, and the simulator never retries for it.
 //!
+//! A client is a real program unless its line says `simulated`, so every recording counts as real traffic, also one of
+//! an earlier release. The terminal's programs and the lessons have simulated clients.
+//!
 //! `held=` and `lost` record what the client did not get. Neither changes what the servers do.
 
 use std::fmt;
@@ -14,7 +17,7 @@ use super::error::Problem;
 use super::node::Context;
 use super::verb::{Group, Verb};
 use super::word::Words;
-use super::{Action, ClientAction, Target};
+use super::{Action, ClientAction, Line, Scenario, Statement, Target};
 use crate::base::{ClientId, Node, print_time};
 use crate::engine::Command;
 
@@ -23,6 +26,9 @@ use crate::engine::Command;
 pub struct ExternalAction {
     /// The client's number, below [`ClientId::NUMBERS_MAX`].
     pub client: u32,
+    /// Whether Quorarium or an author has made it up. It does not affect the run.
+    #[serde(skip)]
+    pub is_simulated: bool,
     /// The action.
     pub does: ClientCall,
 }
@@ -50,6 +56,47 @@ pub enum ClientCall {
     Lost(Option<u64>),
 }
 
+impl ExternalAction {
+    /// An action of a real program.
+    pub fn real(client: u32, does: ClientCall) -> ExternalAction {
+        ExternalAction { client, is_simulated: false, does }
+    }
+
+    /// An action of a simulated program.
+    pub fn simulated(client: u32, does: ClientCall) -> ExternalAction {
+        ExternalAction { client, is_simulated: true, does }
+    }
+}
+
+impl Action {
+    /// Whether a real client has sent it. It may then have any password, token or value, so a link with it needs the
+    /// user's consent.
+    pub fn is_real_traffic(&self) -> bool {
+        matches!(self, Action::External(action) if !action.is_simulated)
+    }
+
+    /// Returns its line, with only the method of a `call`.
+    pub fn without_bytes(&self) -> String {
+        let line = self.to_string();
+        let (Action::Client(ClientAction { command, .. })
+        | Action::External(ExternalAction { does: ClientCall::Ask { command, .. }, .. })) = self
+        else {
+            return line;
+        };
+        let before = line.strip_suffix(&command.to_string()).expect("the command ends its line");
+        format!("{before}{}", command.without_bytes())
+    }
+}
+
+impl Scenario {
+    /// Whether any line is [real traffic](Action::is_real_traffic).
+    pub fn has_real_traffic(&self) -> bool {
+        let is_real =
+            |line: &Line| matches!(&line.statement, Statement::At(_, it) if it.is_real_traffic());
+        self.lines.iter().any(is_real)
+    }
+}
+
 impl ClientCall {
     /// A request without a timeout, or a message on a stream.
     pub fn ask(on: Node, command: Command) -> ClientCall {
@@ -60,7 +107,7 @@ impl ClientCall {
 pub(super) const VERBS: &[Verb] = &[Verb {
     name: "client",
     group: Group::Client,
-    usage: "client N on SERVER [timeout=T] [held=T] COMMAND · client N cancel REQUEST · client N lost [REQUEST] · client N close",
+    usage: "client N [simulated] on SERVER [timeout=T] [held=T] COMMAND · client N cancel REQUEST · client N lost [REQUEST] · client N close",
     help: text!("replays an external client's action recorded by `quorarium serve`"),
     example: "client 3 on n1 timeout=5s get /greeting",
     parse,
@@ -74,6 +121,7 @@ fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
         text!("expected" => "a number"),
     )?;
     let client = super::small(client);
+    let is_simulated = words.take_if("simulated");
     let verb = words.one_of(&["on", "cancel", "lost", "close"], text!("unknown client action"))?;
     let does = match verb.as_str() {
         "cancel" => ClientCall::Cancel(request_id(words)?),
@@ -82,7 +130,7 @@ fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
         "close" => ClientCall::Close,
         _ => ask(words, context)?,
     };
-    Ok(Action::External(ExternalAction { client, does }))
+    Ok(Action::External(ExternalAction { client, is_simulated, does }))
 }
 
 fn request_id(words: &mut Words) -> Result<u64, Problem> {
@@ -120,6 +168,7 @@ fn ask(words: &mut Words, context: Context) -> Result<ClientCall, Problem> {
 impl fmt::Display for ExternalAction {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "client {} ", self.client)?;
+        f.write_str(if self.is_simulated { "simulated " } else { "" })?;
         match &self.does {
             ClientCall::Ask { on, timeout_ns, held_ns, command } => {
                 write!(f, "on {} ", Target::Node(*on))?;

@@ -492,6 +492,9 @@ impl fmt::Display for Statement {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Statement::Comment(text) => write_comment(f, text),
+            Statement::At(at_ns, action) if f.alternate() => {
+                write!(f, "{:<7} {}", print_time(*at_ns), action.without_bytes())
+            }
             Statement::At(at_ns, action) => write!(f, "{:<7} {action}", print_time(*at_ns)),
             // Without a time, the line follows its fault to another time.
             Statement::Say(_, _, remark @ Remark::Stage(_)) => write!(f, "{:<7} {remark}", ""),
@@ -510,6 +513,7 @@ impl fmt::Display for Line {
     }
 }
 
+/// The alternate form, `{:#}`, has each action [without its bytes](Action::without_bytes).
 impl fmt::Display for Scenario {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for comment in &self.heading {
@@ -517,7 +521,10 @@ impl fmt::Display for Scenario {
             f.write_str("\n")?;
         }
         writeln!(f, "{}", self.cluster)?;
-        self.lines.iter().try_for_each(|line| writeln!(f, "{line}"))?;
+        for line in &self.lines {
+            line.fmt(f)?;
+            f.write_str("\n")?;
+        }
         self.challenge.iter().try_for_each(|challenge| challenge.fmt(f))
     }
 }

@@ -353,10 +353,8 @@ impl<'a, 'h> Client<'a, 'h> {
         if self.timeout_ns == PATIENCE_NS {
             return Action::Client(ClientAction { on: Some(Target::Node(on)), command });
         }
-        Action::External(ExternalAction {
-            client: TIMED_CLIENT,
-            does: ClientCall::Ask { on, timeout_ns: Some(left_ns), held_ns: 0, command },
-        })
+        let does = ClientCall::Ask { on, timeout_ns: Some(left_ns), held_ns: 0, command };
+        Action::External(ExternalAction::simulated(TIMED_CLIENT, does))
     }
 }
 

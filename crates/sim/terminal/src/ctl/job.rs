@@ -233,7 +233,7 @@ impl Host<'_> {
             let mut status = None;
             match job.advance(world, &mut output) {
                 Some(Step::Call(does)) => {
-                    let action = Action::External(ExternalAction { client: id, does });
+                    let action = Action::External(ExternalAction::simulated(id, does));
                     if let Err(why) = self.perform(action) {
                         output.warn(&format!("Error: {why}"));
                         status = Some(1);
@@ -253,7 +253,7 @@ impl Host<'_> {
     pub(crate) fn end_job(&mut self, id: u32, status: u8) {
         if self.job(id).is_some() {
             self.session.processes.end(id, status);
-            self.perform(Action::External(ExternalAction { client: id, does: ClientCall::Close }))
+            self.perform(Action::External(ExternalAction::simulated(id, ClientCall::Close)))
                 .expect("a close can be recorded");
         }
     }

@@ -116,7 +116,7 @@ impl Subject {
 
     /// Returns the line that is the action's purpose.
     pub fn line(&self) -> String {
-        self.action().to_string()
+        self.action().without_bytes()
     }
 
     /// Returns the time of that line, if it is a client's request.

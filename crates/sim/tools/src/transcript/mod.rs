@@ -153,7 +153,7 @@ impl Transcript {
     /// Records a message that an external client sends on a stream, unless its response will name it.
     fn take_sent(&mut self, record: &Record) {
         if let TraceEvent::Acted(action) = &record.what
-            && let Action::External(ExternalAction { client, does }) = &**action
+            && let Action::External(ExternalAction { client, does, .. }) = &**action
             && let ClientCall::Ask { command: command @ Command::Etcd(_), .. } = does
             && command.is_on_stream()
         {

@@ -192,7 +192,7 @@ fn answered(ended: &Ended) -> Vec<String> {
             Arc::make_mut(&mut ended.answer).body.shorten_values();
             format!("client {client} {server}{}", command.in_words())
         }
-        None => format!("{server}{command}"),
+        None => format!("{server}{}", command.without_bytes()),
     };
     let console::Answer { output, error, .. } = console::answer_of(&ended);
     let mut lines = exchange(&request, &error.unwrap_or(output));
@@ -214,13 +214,7 @@ fn exchange(command: &str, output: &str) -> Vec<String> {
             one == char::REPLACEMENT_CHARACTER || one.is_control() && one != '\t'
         })
     };
-    let words: Vec<&str> = command.split(' ').collect();
-    // A `call` contains its message in base64.
-    let mut lines = vec![if words.contains(&"call") {
-        words.into_iter().map(shortened).collect::<Vec<_>>().join(" ")
-    } else {
-        command.to_owned()
-    }];
+    let mut lines = vec![command.to_owned()];
     let output: Vec<&str> = output.lines().collect();
     for run in output.chunk_by(|line, next| is_binary(line) && is_binary(next)) {
         lines.push(if is_binary(run[0]) { shortened(&run.join("\n")) } else { run[0].to_owned() });

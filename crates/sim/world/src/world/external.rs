@@ -101,11 +101,12 @@ impl World {
         external.last().map(|(at_ns, _)| at_ns)
     }
 
-    /// Whether the run has an action of an external client, as a recording of real traffic does.
-    pub fn has_external_actions(&self) -> bool {
+    /// Whether a line that has run or is scheduled is [real traffic](Action::is_real_traffic).
+    pub fn has_real_traffic(&self) -> bool {
         let mut lines = self.recorded_lines().iter();
-        self.last_external_ns().is_some()
-            || lines.any(|line| matches!(line.statement, Statement::At(_, Action::External(_))))
+        self.scheduled_actions().any(|(_, action)| action.is_real_traffic())
+            || lines
+                .any(|line| matches!(&line.statement, Statement::At(_, it) if it.is_real_traffic()))
     }
 
     pub(super) fn forget_deliveries(&mut self) {

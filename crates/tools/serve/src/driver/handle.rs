@@ -95,7 +95,7 @@ impl Driver {
         let timeout_ns = timeout_ns.map(|ns| virtual_ns(ns, self.speed));
         let held_ns = virtual_ns(u64::try_from(held.as_nanos()).unwrap_or(u64::MAX), self.speed);
         let call =
-            ExternalAction { client, does: ClientCall::Ask { on, timeout_ns, held_ns, command } };
+            ExternalAction::real(client, ClientCall::Ask { on, timeout_ns, held_ns, command });
         let (answer, ended) = oneshot::channel();
         let action = self.runner.run(|simulation| simulation.request(call, answer))?;
         let mut guard = CancelOnDrop { action, ended, driver: Some(self) };
@@ -122,7 +122,9 @@ impl Driver {
     /// Sends a message on the client's stream.
     pub(crate) fn send_on_stream(&self, client: u32, on: Node, command: Command) {
         let does = ClientCall::ask(on, command);
-        self.unless_ended(|simulation| simulation.send_on_stream(ExternalAction { client, does }));
+        self.unless_ended(|simulation| {
+            simulation.send_on_stream(ExternalAction::real(client, does))
+        });
     }
 
     /// Closes a client's connection or stream.

@@ -190,7 +190,7 @@ impl Simulation {
     fn lose(&mut self, delivery: &Delivery) {
         if matches!(delivery, Delivery::Answer(_) | Delivery::Watch(..)) {
             let does = ClientCall::Lost(delivery.request());
-            self.perform(ExternalAction { client: delivery.client(), does });
+            self.perform(ExternalAction::real(delivery.client(), does));
         }
     }
 
@@ -207,7 +207,7 @@ impl Simulation {
         let Some(stream) = self.streams.get(&client) else { return };
         if stream.try_send(event).is_err() {
             self.streams.remove(&client);
-            self.perform(ExternalAction { client, does: ClientCall::Close });
+            self.perform(ExternalAction::real(client, ClientCall::Close));
         }
     }
 
@@ -239,7 +239,7 @@ impl Simulation {
         let found = self.world.clients().all_pending().find(|one| one.action == action);
         let found = found.and_then(|one| Some((one.client.external()?, one.request)));
         if let Some((client, request)) = found {
-            self.perform(ExternalAction { client, does: ClientCall::Cancel(request) });
+            self.perform(ExternalAction::real(client, ClientCall::Cancel(request)));
         }
     }
 
@@ -258,7 +258,7 @@ impl Simulation {
     pub(super) fn close(&mut self, client: u32) {
         self.streams.remove(&client);
         if self.clients.remove(&client) {
-            self.perform(ExternalAction { client, does: ClientCall::Close });
+            self.perform(ExternalAction::real(client, ClientCall::Close));
         }
     }
 

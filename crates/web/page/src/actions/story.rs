@@ -194,6 +194,7 @@ pub(crate) fn copy_link(actions: &Actions) {
     let run = Rc::new(SharedRun::of(&page));
     actions.dispatch(PageEvent::Open(Card::Share(Share::Made {
         with_original: None,
+        needs_consent: false,
         hash: address.to_string(),
         copied: None,
         run,

@@ -41,6 +41,8 @@ pub(crate) enum Share {
         hash: String,
         /// The link with what the sender has taken out of the run, if there is any.
         with_original: Option<String>,
+        /// Whether the user has yet to agree to a link with the requests of real clients.
+        needs_consent: bool,
         /// Whether copying to the clipboard succeeded, once known.
         copied: Option<bool>,
         run: Rc<SharedRun>,

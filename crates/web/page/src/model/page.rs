@@ -279,6 +279,7 @@ impl Page {
                     self.card = None;
                 }
             }
+            PageEvent::AgreeToLink => self.agree_to_link(),
             PageEvent::Copied(done) => self.copied(done),
             PageEvent::Deleting(session) => {
                 self.copies.own_cluster.take_if(|own| *own == session);
@@ -514,7 +515,9 @@ impl Page {
     /// Returns the shared link if it has not been copied yet.
     pub(crate) fn new_link(&self) -> Option<&str> {
         match &self.card {
-            Some(Card::Share(Share::Made { hash, copied: None, .. })) => Some(hash),
+            Some(Card::Share(Share::Made { hash, needs_consent: false, copied: None, .. })) => {
+                Some(hash)
+            }
             _ => None,
         }
     }
@@ -531,6 +534,12 @@ impl Page {
         if let Some(Card::Sessions(shown)) = &mut self.card {
             let list = shown.list.clone();
             *shown = Rc::new(Sessions { list, doomed });
+        }
+    }
+
+    fn agree_to_link(&mut self) {
+        if let Some(Card::Share(Share::Made { needs_consent, .. })) = &mut self.card {
+            *needs_consent = false;
         }
     }
 

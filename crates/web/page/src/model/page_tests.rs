@@ -107,7 +107,11 @@ fn a_link_that_cannot_be_made_says_why_and_a_made_one_is_shown() {
     let page = Page::default().after(PageEvent::Open(Card::Share(Share::Asked(7))));
     let link = Event::Reply {
         id: 7,
-        result: Ok(Answer::Shared { link: "#s1=abc".into(), with_original: None }),
+        result: Ok(Answer::Shared {
+            link: "#s1=abc".into(),
+            with_original: None,
+            needs_consent: false,
+        }),
     };
     let made = page.clone().after(PageEvent::Worker(link)).after(PageEvent::Copied(true));
     let Some(Card::Share(Share::Made { hash, copied, .. })) = made.card else {

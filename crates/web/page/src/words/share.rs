@@ -18,6 +18,10 @@ pub(crate) const SHARE_TITLE: Text = text!("Share this run");
 pub(crate) const SHARE_TEXT: Text = text!(
     "The link contains every action of the run. It opens paused at this time, with the same server and picture. Nothing is uploaded."
 );
+pub(crate) const REAL_TRAFFIC: Text = text!(
+    "Real clients have used this cluster. Its link contains all their requests, with any passwords, tokens and Secrets."
+);
+pub(crate) const LINK_ANYWAY: Text = text!("Copy the link anyway");
 pub(crate) const SHARE_WAIT: Text = text!("Making the link…");
 pub(crate) const SHARE_REFUSED: Text = text!("This run cannot be shared as a link:");
 pub(crate) const SHARE_BY_HAND: Text =

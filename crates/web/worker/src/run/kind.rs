@@ -4,7 +4,7 @@
 //! shows the world at its last line.
 
 use phrase::{Phrase, Say as _, say, text};
-use sim::scenario::{Action, Line, Move, Scenario, Statement};
+use sim::scenario::{Move, Scenario, Statement};
 use sim::world::World;
 use sim_tools::challenge;
 use sim_tools::steps::{FaultStages, Groups, NoteLine};
@@ -97,12 +97,15 @@ impl Run {
         refused
     }
 
-    /// Disks that no scenario has made may come from real servers, and the requests of external clients come from real
-    /// programs. Every branch is saved, so every branch counts.
+    /// Disks that no scenario has made may come from real servers. Every branch is saved, so every branch counts.
     fn real_data(&self) -> Option<Kind> {
-        let mut worlds = self.timeline().branches().iter().map(Branch::newest);
-        let has_any = worlds.any(|world| !world.remembers_all() || world.has_external_actions());
-        has_any.then(|| self.kind_of_real_data())
+        let has_disks = self.timeline().branches().iter().any(|it| !it.newest().remembers_all());
+        (has_disks || self.has_real_traffic()).then(|| self.kind_of_real_data())
+    }
+
+    /// Whether a real client has acted in any branch. A link can have the steps that an edit has left out.
+    pub(super) fn has_real_traffic(&self) -> bool {
+        self.timeline().branches().iter().map(Branch::newest).any(World::has_real_traffic)
     }
 
     fn kind_of_real_data(&self) -> Kind {
@@ -140,11 +143,7 @@ impl Run {
     /// no longer make this run, and only some branches of real data may have a scenario.
     pub(super) fn renew_kind(&mut self) {
         if self.is_attempt() {
-            // The terminal's own programs are external clients too, so only the scenario tells of real ones.
-            let is_request =
-                |line: &Line| matches!(line.statement, Statement::At(_, Action::External(_)));
-            let is_real =
-                self.kind.rules().may_hold_secrets || self.scenario().lines.iter().any(is_request);
+            let is_real = self.kind.rules().may_hold_secrets || self.has_real_traffic();
             self.kind = if is_real { self.kind_of_real_data() } else { RunKind::Scenario };
         } else if matches!(self.kind, RunKind::Recording | RunKind::Disks) {
             self.kind = self.kind_of_real_data();

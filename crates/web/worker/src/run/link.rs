@@ -113,15 +113,22 @@ impl Run {
         )
     }
 
+    /// Returns the link for a report of a bug in the engine, which is shown without a question.
+    pub fn link_for_report(&self) -> Option<String> {
+        (!self.has_real_traffic()).then(|| self.link().ok())?
+    }
+
     /// Returns the links that also restore the sender's layout and selection.
     pub fn share(&self, screen: &str) -> Result<Answer, Refusal> {
+        let needs_consent = self.has_real_traffic();
         if let Some(link) = self.share_crash_test(screen) {
-            return Ok(Answer::Shared { link: link?, with_original: None });
+            return Ok(Answer::Shared { link: link?, with_original: None, needs_consent });
         }
         let link = self.share_run(screen, Original::Omitted)?;
         // The original can make a link too long. The choice is not offered then.
         let with_original = self.share_run(screen, Original::Included).ok();
-        Ok(Answer::Shared { with_original: with_original.filter(|other| *other != link), link })
+        let with_original = with_original.filter(|other| *other != link);
+        Ok(Answer::Shared { link, with_original, needs_consent })
     }
 
     fn share_run(&self, screen: &str, original: Original) -> Result<String, Refusal> {

@@ -122,7 +122,7 @@ fn an_action_that_the_parser_would_reject_ends_the_recording() {
         let file = Scratch::new(name);
         let (mut world, mut recorder) = start(&file, "cluster etcd nodes=1");
         enter(&mut world, "put a 1");
-        perform(&mut world, Action::External(ExternalAction { client: 1, does: put(value) }));
+        perform(&mut world, Action::External(ExternalAction::real(1, put(value))));
         recorder.write(&mut world);
         assert_eq!(file.commands(), ["put a 1", "end"], "{name}");
     }

@@ -98,6 +98,8 @@ pub(crate) enum PageEvent {
     Done(fn(&Card) -> bool),
     /// Copying the link succeeded or failed.
     Copied(bool),
+    /// The user wants the link, although it has the requests of real clients.
+    AgreeToLink,
     /// A session deletion awaits confirmation, or was canceled.
     Doom(Option<web_protocol::SessionId>),
     /// A session's deletion was confirmed.

@@ -262,10 +262,15 @@ impl Page {
     fn replied(&mut self, id: RequestId, result: Result<Answer, Refusal>) {
         let is_link = matches!(self.card, Some(Card::Share(Share::Asked(asked))) if asked == id);
         match result {
-            Ok(Answer::Shared { link: hash, with_original }) if is_link => {
+            Ok(Answer::Shared { link: hash, with_original, needs_consent }) if is_link => {
                 let run = Rc::new(SharedRun::of(self));
-                self.card =
-                    Some(Card::Share(Share::Made { hash, with_original, copied: None, run }));
+                self.card = Some(Card::Share(Share::Made {
+                    hash,
+                    with_original,
+                    needs_consent,
+                    copied: None,
+                    run,
+                }));
             }
             Err(refusal) if is_link => {
                 self.card = Some(Card::Share(Share::Refused(refusal.to_string())));

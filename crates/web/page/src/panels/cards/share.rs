@@ -42,7 +42,18 @@ pub(super) fn share(actions: &Actions, share: &Share) -> Html {
                 </>
             }
         }
-        Share::Made { hash, with_original, copied, run } => html! {
+        Share::Made { needs_consent: true, run, .. } => html! {
+            <>
+                <p role="alert">{ words::REAL_TRAFFIC.html() }</p>
+                <div class="choices">
+                    <button onclick={actions.dispatching(|_| PageEvent::AgreeToLink)}>
+                        { words::LINK_ANYWAY.html() }
+                    </button>
+                </div>
+                <Picture file={words::picture_file(&RunReport::of(run))} />
+            </>
+        },
+        Share::Made { hash, with_original, copied, run, .. } => html! {
             <>
                 <p>{ words::SHARE_TEXT.html() }</p>
                 <Shared

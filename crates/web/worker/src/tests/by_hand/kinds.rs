@@ -145,7 +145,7 @@ fn a_file_may_hold_secrets_if_any_of_its_branches_does() {
     let id = tab.ask(Request::Seek(3));
     assert_eq!(tab.answer(id), Ok(Answer::Done));
     tab.session.run_mut().timeline_mut().branch_without_future();
-    assert!(!tab.session.run().world().has_external_actions());
+    assert!(!tab.session.run().world().has_real_traffic());
     assert_eq!(tab.opened_file().kind(), RunKind::Recording);
 }
 

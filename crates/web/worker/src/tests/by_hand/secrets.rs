@@ -72,6 +72,44 @@ fn no_link_has_the_value_that_an_edit_has_replaced() {
 }
 
 #[test]
+fn share_asks_first_only_if_a_real_client_has_acted() {
+    let needs_consent = |tab: &mut Tab| {
+        let id = tab.ask(Request::Share(String::new()));
+        let Ok(Answer::Shared { needs_consent, .. }) = tab.answer(id) else { panic!("no link") };
+        assert_eq!(tab.session.run().link_for_report().is_none(), needs_consent);
+        needs_consent
+    };
+    let mut tab =
+        Tab::of_text(include_str!("../../../../../../tests/releases/e675a622/etcd-recording.scn"));
+    assert!(needs_consent(&mut tab));
+    while let Some(step) = tab.rows().iter().position(|row| row.starts_with("External clients")) {
+        tab.change(StepChange::LeaveOut(step));
+    }
+    assert!(needs_consent(&mut tab), "the original has the requests");
+    for lesson in [
+        include_str!("../../../../../../www/scenarios/retry.scn"),
+        include_str!("../../../../../../www/scenarios/stale-read.scn"),
+    ] {
+        assert!(!needs_consent(&mut Tab::of_text(lesson)));
+    }
+}
+
+#[test]
+fn programs_of_the_terminal_are_no_real_traffic() {
+    for line in ["etcdctl lock m &", "etcdctl elect e p &", "etcdctl --command-timeout=3s put a 1"]
+    {
+        let mut sender = Tab::by_hand("etcd");
+        sender.output(line);
+        sender.play(30);
+        assert!(sender.text().contains(" client "), "{}", sender.text());
+        let mut recipient = Tab::of_link(&sender.shared());
+        recipient.session.note_user_command(&Command::Undo);
+        recipient.perform("crash n1");
+        assert!(recipient.session.needs_copy(), "{line}");
+    }
+}
+
+#[test]
 fn a_recording_of_real_traffic_is_saved_only_on_request() {
     for recording in [
         include_str!("../../../../../../tests/releases/20486b24/etcd-recording.scn"),

@@ -53,7 +53,7 @@ impl Tab {
     /// Returns the default link, and the link with the original if that differs.
     pub(super) fn links(&mut self) -> (Link, Option<Link>) {
         let id = self.ask(Request::Share(String::new()));
-        let Ok(Answer::Shared { link, with_original }) = self.answer(id) else {
+        let Ok(Answer::Shared { link, with_original, .. }) = self.answer(id) else {
             panic!("there should be a link")
         };
         let decode = |link: String| Link::decode(&link).expect("our own link");

@@ -154,6 +154,10 @@ impl Request for Command {
         matches!(self, Command::Put(Put { lease: 0, ignore_value: false, ignore_lease: false, .. }))
     }
 
+    fn method(&self) -> Option<&str> {
+        if let Command::Call(call) = self { Some(call.method()) } else { None }
+    }
+
     fn in_words(&self) -> String {
         super::in_words::command(self)
     }

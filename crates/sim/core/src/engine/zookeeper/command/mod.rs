@@ -270,13 +270,17 @@ impl Request for Command {
         self.ask.verb()
     }
 
+    fn method(&self) -> Option<&str> {
+        if let Ask::Call(call) = &self.ask { Some(call.name()) } else { None }
+    }
+
     fn label(&self) -> Label {
         if let Ask::Set { path, data, .. } | Ask::Create(Create { path, data: Some(data), .. }) =
             &self.ask
         {
             return Label::put(path.as_bytes(), data.as_bytes());
         }
-        let verb = if let Ask::Call(call) = &self.ask { call.name() } else { self.verb() };
+        let verb = self.method().unwrap_or(self.verb());
         match self.key() {
             Some(path) => Label::of_key(verb, path.as_bytes()),
             None => Label::Other(verb.to_owned()),
