@@ -121,6 +121,9 @@ const NOTES = ["6a5446d9"];
 /** The commits with a file that was saved while `put k old` was being edited to `put k new`. */
 const UNFINISHED_EDITS = ["a6aaf259"];
 
+/** The commits with a file that was saved at the stage *Written* of its second write, with a note and later steps. */
+const LATER_STEPS = ["9604b1d4"];
+
 /** The commits with an edit whose original outcomes and stages are values. */
 const EDITED_OUTCOMES = ["7627cdee"];
 
@@ -246,6 +249,11 @@ async function opens({ address }, { release, file, sessions }) {
   });
 }
 
+async function loadFile({ page }, file) {
+  const bytes = [...(await readFile(join(FOLDER, file)))];
+  await page.evaluate((bytes) => window.quorarium.load(new Blob([Uint8Array.from(bytes)])), bytes);
+}
+
 /** A file opens as an unsaved cluster, so a reload does not keep it. */
 async function fileOpens({ address }, { file, ...stored }) {
   const bytes = [...(await readFile(join(FOLDER, file)))];
@@ -321,6 +329,20 @@ async function unfinishedEditEnds({ address }, commit) {
     await visitor.page.evaluate((bytes) => window.quorarium.load(new Blob([Uint8Array.from(bytes)])), bytes);
     await until("the edit", async () => (await visitor.call("marks")).some(({ text }) => text === "put k new"));
     same(visitor.noise, [], "errors in the browser's console");
+  });
+}
+
+async function laterStepsOpen({ address }, commit) {
+  await inWindow(async (context) => {
+    const visitor = await Visitor.arrive(context, address);
+    const { page } = visitor;
+    await loadFile(visitor, `${commit}/later-steps.bin`);
+    await page.locator(".play-stages [aria-current]", { hasText: "Written" }).waitFor();
+    await page.locator(".step-note", { hasText: "Only in the page cache." }).waitFor();
+    const steps = (await visitor.call("steps")).filter(({ outcome }) => outcome !== null);
+    same([steps.length, steps[2].outcome], [5, "entry 10 not synced"], "the number of steps, and the crash");
+    const scenario = spawnSync(CLI, ["open", await visitor.call("link")], { encoding: "utf8" }).stdout;
+    check(scenario.includes(" at written\n"), `the stage of the crash is not in ${scenario}`);
   });
 }
 
@@ -430,10 +452,9 @@ async function loadWithCurvesOpens({ address }) {
     same(sizes.filter((row) => !samples.has(values(row))), [], "the stored sizes that are missing");
   };
   await withSharedRun(address + link, hasRun);
-  const bytes = [...(await readFile(join(FOLDER, LOAD_WITH_CURVES.file)))];
   await inWindow(async (context) => {
     const visitor = await Visitor.arrive(context, address);
-    await visitor.page.evaluate((bytes) => window.quorarium.load(new Blob([Uint8Array.from(bytes)])), bytes);
+    await loadFile(visitor, LOAD_WITH_CURVES.file);
     await visitor.call("pause");
     await hasRun(visitor);
     await visitor.press("Over time");
@@ -498,6 +519,7 @@ async function allListed() {
   listed.push(...EDITS.map((commit) => `${commit}/edited-run.bin`));
   listed.push(...NOTES.map((commit) => `${commit}/notes.bin`));
   listed.push(...UNFINISHED_EDITS.map((commit) => `${commit}/unfinished-edit.bin`));
+  listed.push(...LATER_STEPS.map((commit) => `${commit}/later-steps.bin`));
   listed.push(...EDITED_OUTCOMES.map((commit) => `${commit}/edited-outcomes.bin`));
   listed.push(...CURVES.map((commit) => `${commit}/curves.bin`));
   listed.push(...[EDITED_EXAMPLE, LOAD_WITH_CURVES].flatMap(({ file, linkAndRows }) => [file, linkAndRows]));
@@ -602,6 +624,10 @@ export const releases = [
     claim: `the original outcomes of ${commit} are compared`,
     journey: true,
     test: (place) => editedOutcomesOpen(place, commit),
+  })),
+  ...LATER_STEPS.map((commit) => ({
+    claim: `the run of ${commit} opens in its middle, with its note and its fault's stage`,
+    test: (place) => laterStepsOpen(place, commit),
   })),
   ...UNFINISHED_EDITS.map((commit) => ({
     claim: `the unfinished edit of ${commit} is applied`,
