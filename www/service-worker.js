@@ -2,6 +2,8 @@
 //
 // - Each installation copies one whole build into a cache of its own, or fails.
 // - A document comes from the network if possible, and else from the newest whole build.
+// - Another site on this origin can delete the caches, and a browser installs a service worker only once. A document
+//   from the network therefore starts a new copy if no whole build is left.
 // - Any other file comes from a cache if possible. Its name has a hash, so it means the same file in every build.
 // - The browser activates a new service worker only when no tab uses the previous one. Until then the older builds
 //   stay, so an open tab can still load its own workers.
@@ -18,6 +20,12 @@ const CACHE_PREFIX = `quorarium ${scope} `;
 const HOME = "index.html";
 /** How long a network that does not respond may delay a document. */
 const PATIENCE_MS = 8_000;
+/** Client errors that pass, like server errors: a timeout and a rate limit. */
+const TEMPORARY_STATUSES = [408, 429];
+const REMOVED_STATUSES = [404, 410];
+
+/** The copy that a document has started, which other documents wait for. */
+let restoring;
 
 addEventListener("install", (event) => event.waitUntil(install()));
 addEventListener("activate", (event) => event.waitUntil(activate()));
@@ -26,7 +34,7 @@ addEventListener("fetch", (event) => {
   const [address] = request.url.split(/[?#]/);
   const name = address.slice(scope.length) || HOME;
   if (request.method !== "GET" || !address.startsWith(scope) || name.includes("/")) return;
-  event.respondWith(name.endsWith(".html") ? documentFor(request, name) : fileFor(request, name));
+  event.respondWith(name.endsWith(".html") ? documentFor(event, name) : fileFor(request, name));
 });
 
 async function install() {
@@ -52,9 +60,13 @@ async function downloadFile(name) {
 async function downloadDocument(name) {
   const response = await fetch(name, { cache: "no-cache" });
   const text = await response.text();
-  if (!text.includes(location.pathname.split("/").pop())) throw new Error(`${name} belongs to another build`);
+  if (!isOfThisBuild(text)) throw new Error(`${name} belongs to another build`);
   // A host may have redirected the request, and a browser rejects such a response for a navigation.
   return new Response(text, { headers: response.headers });
+}
+
+function isOfThisBuild(html) {
+  return html.includes(location.pathname.split("/").pop());
 }
 
 function isHtml(response) {
@@ -62,12 +74,16 @@ function isHtml(response) {
 }
 
 async function activate() {
+  await deleteOlderCaches();
+  // The first visit's tab needs the cache too, without a reload.
+  await clients.claim();
+}
+
+async function deleteOlderCaches() {
   const names = await cacheNames();
   // A cache after the newest whole build belongs to an installation that may still be running.
   const newest = names.indexOf(await newestBuild());
   for (const name of names.slice(0, Math.max(newest, 0))) await caches.delete(name);
-  // The first visit's tab needs the cache too, without a reload.
-  await clients.claim();
 }
 
 /** Returns the names of this site's caches, from the oldest to the newest. */
@@ -88,21 +104,39 @@ async function fileFor(request, name) {
   return (await caches.match(name).catch(() => undefined)) ?? fetch(request);
 }
 
-async function documentFor(request, name) {
-  const download = fetch(request);
+async function documentFor(event, name) {
+  // A host may let the browser reuse a document for minutes after a deployment.
+  const download = fetch(event.request, { cache: "no-cache" });
   const timeout = new Promise((resolve) => setTimeout(resolve, PATIENCE_MS));
   const response = await Promise.race([download, timeout]).catch(() => undefined);
-  if (response && response.status < 500) {
-    if (name === HOME && response.ok) retireUnlessNamedIn(response.clone());
+  if (response && response.status < 500 && !TEMPORARY_STATUSES.includes(response.status)) {
+    event.waitUntil(followSite(name, response.clone()));
     return response;
   }
   const cacheName = await newestBuild();
   return (cacheName && (await caches.match(name, { cacheName }))) ?? download;
 }
 
-/** Leaves an address that now serves something else, such as a quick build on the port of a release build. */
-async function retireUnlessNamedIn(response) {
-  if ((await response.text()).includes('<meta name="service-worker"')) return;
+/** Restores or deletes the copy, depending on the document that the site now serves. */
+async function followSite(name, response) {
+  const html = await response.text();
+  if (response.ok && isOfThisBuild(html)) {
+    restoring ??= restore().finally(() => (restoring = undefined));
+    return restoring;
+  }
+  // The address can serve something else, such as a quick build on the port of a release build.
+  const isReplaced = response.ok && !html.includes('<meta name="service-worker"');
+  if (name === HOME && (isReplaced || REMOVED_STATUSES.includes(response.status))) await retire();
+}
+
+async function restore() {
+  if (await newestBuild()) return;
+  await install();
+  // The browser may have stopped earlier attempts.
+  await deleteOlderCaches();
+}
+
+async function retire() {
   await registration.unregister();
   for (const name of await cacheNames()) await caches.delete(name);
 }

@@ -44,12 +44,13 @@ export async function appFiles(directory) {
 /** Serves a directory on loopback; gives its address. `change` may replace the content of a file. */
 export async function serve(directory, change = (_, body) => body) {
   await access(directory);
+  const host = { status: 200, headers: {} };
   const server = createServer(async (request, response) => {
     const path = normalize(decodeURIComponent(new URL(request.url, "http://localhost").pathname));
     try {
       const file = join(directory, path, path.endsWith("/") ? "index.html" : "");
       const body = await readFile(file);
-      response.writeHead(200, { "content-type": contentType(file) });
+      response.writeHead(host.status, { "content-type": contentType(file), ...host.headers });
       response.end(change(file, body));
     } catch {
       response.writeHead(404, { "content-type": "text/plain" }).end("There is nothing here.");
@@ -58,6 +59,8 @@ export async function serve(directory, change = (_, body) => body) {
   await new Promise((listening) => server.listen(0, "127.0.0.1", listening));
   return {
     address: `http://127.0.0.1:${server.address().port}/`,
+    /** The status and the extra headers of each file from now on. */
+    host,
     close: () => server.close(),
     /** Also ends the open connections, as if the network were gone. */
     disconnect: () => server.close().closeAllConnections(),

@@ -138,6 +138,46 @@ async function leavesAddress({ page }, site) {
   same(left, [["another site"], []], "the caches and service workers");
 }
 
+const isCopied = (page) => page.evaluate(async () => !!(await caches.match("index.html")));
+
+/** A neighbor on the origin may delete all caches but its own. */
+async function restoresCopy(visitor, site) {
+  const { page } = visitor;
+  await page.evaluate(async () => Promise.all((await caches.keys()).map((name) => caches.delete(name))));
+  await visitor.reload();
+  await until("the copy to be restored", () => isCopied(page));
+  await visitor.reload();
+  same(await cacheCount(page), 1, "the caches");
+  site.disconnect();
+  await visitor.reload();
+  await reads(visitor, "from the restored copy");
+  await opensSample(visitor);
+}
+
+async function revalidatesDocument(first, site, context) {
+  site.host.headers = { "cache-control": "max-age=600" };
+  const address = `${site.address}#figure-8`;
+  await Visitor.arrive(context, address);
+  await site.deploy("bbb");
+  // A reload would revalidate by itself.
+  same(await buildsOf(await Visitor.arrive(context, address)), ["bbb"], "the build just after a deployment");
+}
+
+async function outlastsRateLimit(visitor, site) {
+  for (const status of [408, 429, 503]) {
+    site.host.status = status;
+    same((await visitor.page.reload()).status(), 200, `the document in place of a ${status}`);
+    await visitor.page.locator(".play-cluster").waitFor();
+  }
+}
+
+async function leavesRemovedSite({ page }, site) {
+  await rm(join(site.folder, "index.html"));
+  await page.reload();
+  await until("the cache to be deleted", async () => (await cacheCount(page)) === 0);
+  same(await page.evaluate(() => navigator.serviceWorker.getRegistrations()), [], "the service workers");
+}
+
 /** Counts registrations instead of making them. Runs in each frame. */
 function countRegistrations() {
   window.registrations = 0;
@@ -191,6 +231,10 @@ export const offline = [
   { claim: "a new deployment mixes no builds, and keeps the saved cluster", test: afterVisit(keepsBuildsApart) },
   { claim: "a deployment that lacks a file does not replace the cached one", test: afterVisit(ignoresHalfDeployment) },
   { claim: "the service worker leaves an address that serves another site", test: afterVisit(leavesAddress) },
+  { claim: "a copy that another site has deleted is restored at the next visit", test: afterVisit(restoresCopy) },
+  { claim: "a start gets a new deployment although the host allows caching", test: afterVisit(revalidatesDocument) },
+  { claim: "the copy serves while the host limits the rate of requests", test: afterVisit(outlastsRateLimit) },
+  { claim: "the service worker leaves a site that was removed", test: afterVisit(leavesRemovedSite) },
   { claim: "the quick build and embeds register no service worker", journey: true, test: registersOnlyInRelease },
   { claim: "a failed download advises no reload, and trying again keeps the web app", test: staysWithoutCache },
 ];
