@@ -137,6 +137,16 @@ fn zookeeper_files(settings: &str) -> (usize, usize) {
     (count("log."), count("snapshot."))
 }
 
+/// With `snapSizeLimitInKb=0`, a real server divides by zero at startup.
+#[test]
+fn disabled_size_limit_of_zookeeper_is_printed_as_a_real_server_accepts_it() {
+    for given in ["-1", "-7", "0"] {
+        let cluster = scenario(&format!("cluster zookeeper snapSizeLimitInKb={given}")).cluster;
+        assert!(cluster.to_string().ends_with(" snapSizeLimitInKb=-1"), "{cluster}");
+        assert_eq!(scenario(&cluster.to_string()).cluster, cluster);
+    }
+}
+
 /// The numbers are those of ZooKeeper 3.8.0 under this load.
 #[test]
 fn size_limits_of_zookeeper_roll_the_log_with_or_without_a_snapshot() {

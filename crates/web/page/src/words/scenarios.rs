@@ -241,7 +241,9 @@ pub(super) static ENSEMBLE_SETTINGS: [Setting; 9] = [
     Setting {
         key: "autopurge.purgeInterval",
         name: text!("Autopurge"),
-        says: text!("How often old logs and all but three snapshots are deleted."),
+        says: text!(
+            "How often old logs and all but three snapshots are deleted. A real server takes whole hours."
+        ),
         real: None,
         options: &[
             (OFF, ""),

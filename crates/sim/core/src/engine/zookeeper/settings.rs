@@ -225,12 +225,17 @@ fn purge_interval(word: &Word) -> Result<Option<u64>, Problem> {
     Ok((interval_ns > 0).then_some(interval_ns))
 }
 
-/// Parses a number of KiB into bytes. As upstream, any number below 1 disables the limit.
+/// Parses a number of KiB into bytes. Any number below 1 disables the limit.
 fn size_limit(word: &Word) -> Result<u64, Problem> {
     if word.text.parse::<i64>().is_ok_and(i64::is_negative) {
         return Ok(0);
     }
     Ok(word.number_in(0, SIZE_LIMIT_KIB_MAX, text!("a number of KiB"))? << 10)
+}
+
+/// Prints a disabled limit as -1, because a real server with `snapSizeLimitInKb=0` divides by zero at startup.
+fn print_size_limit(bytes: u64) -> String {
+    if bytes == 0 { "-1".to_owned() } else { (bytes >> 10).to_string() }
 }
 
 /// Parses a user and a base64 digest. The `cluster` line prints them without quotes.
@@ -320,8 +325,8 @@ impl Flags for Settings {
         let flag = |flag: Option<bool>| flag.map_or_default(|flag| flag.to_string());
         vec![
             ("snapCount", self.snapshot_count.to_string()),
-            ("snapSizeLimitInKb", (self.snapshot_log_bytes >> 10).to_string()),
-            ("txnLogSizeLimitInKb", (self.log_file_bytes_max >> 10).to_string()),
+            ("snapSizeLimitInKb", print_size_limit(self.snapshot_log_bytes)),
+            ("txnLogSizeLimitInKb", print_size_limit(self.log_file_bytes_max)),
             ("preAllocSize", print_size(self.preallocation_bytes)),
             ("autopurge.snapRetainCount", self.retained_snapshots.to_string()),
             ("autopurge.purgeInterval", time(self.purge_interval_ns)),

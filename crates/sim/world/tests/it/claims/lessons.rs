@@ -1,5 +1,6 @@
 //! A lesson's claim about a write or a file holds in the same experiment as a stage's.
 
+use sim::scenario::{Remark, SECOND_NS, Statement};
 use sim::view::Claim::{
     AheadOf, Committed, DatabaseAt, DoesNotStart, DoesNotSurvive, Dropped, HasFile, Keeps, Lost,
     NoQuorum, OnMajority, Shows, Shrunk, Survives,
@@ -9,6 +10,7 @@ use sim::{Node, World};
 
 use super::{WORDS, experiment};
 use crate::stories::{Step, lessons, listed, play, versions};
+use crate::support::{run_for, scenario, typed};
 
 const N1: Node = Node(1);
 const N2: Node = Node(2);
@@ -115,4 +117,56 @@ fn claims_of_lessons_hold() {
     }
     wrong.extend(unused.iter().map(|(name, text, _)| format!("{name} does not say `{text}`")));
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+/// Starts a stopped ZooKeeper server with only its newest snapshot, and the logs that an answer of the lesson on
+/// autopurge keeps. Returns its data, or `None` if those logs lack a transaction after the snapshot's zxid. Whether the
+/// fuzzy snapshot has that transaction anyway is a race.
+fn data_after_cleanup(stopped: &World, answer: &str) -> Option<Vec<Option<Vec<u8>>>> {
+    let mut world = stopped.for_trials();
+    let disk = world.disk_mut(N1);
+    let files_of = |prefix: &str| -> std::collections::BTreeMap<u64, String> {
+        let zxid = |name: &str| u64::from_str_radix(name.strip_prefix(prefix)?, 16).ok();
+        disk.files()
+            .into_iter()
+            .filter_map(|(path, file)| Some((zxid(&file.name)?, path)))
+            .collect()
+    };
+    let (mut snapshots, logs) = (files_of("snapshot."), files_of("log."));
+    let (snapshot, _) = snapshots.pop_last().unwrap();
+    let first_kept = match answer {
+        "All of them" => logs.keys().next(),
+        "Only the newest" => logs.keys().next_back(),
+        "The log it began in, and later" => logs.keys().rfind(|first| **first <= snapshot),
+        other => panic!("no rule for `{other}`"),
+    };
+    let first_kept = first_kept.filter(|first| **first <= snapshot + 1)?;
+    for (_, path) in logs.range(..first_kept).chain(&snapshots) {
+        disk.remove(path).unwrap();
+    }
+    typed(&mut world, "restart n1");
+    run_for(&mut world, 1);
+    let server = world.machine(N1).server().expect("it starts");
+    let value = |node| server.value(format!("/node-{node}").as_bytes());
+    Some((1..=200).map(value).collect())
+}
+
+#[test]
+fn files_that_the_autopurge_lesson_keeps_have_every_write() {
+    let lesson = scenario(include_str!("../../../../../../www/scenarios/zookeeper-autopurge.scn"));
+    let question = lesson.lines.iter().find_map(|line| {
+        let Statement::Say(_, _, Remark::Ask(question)) = &line.statement else { return None };
+        Some(question)
+    });
+    let question = question.unwrap();
+    // The first snapshot under load is taken at 24 s.
+    let mut world = World::of_scenario(&lesson);
+    world.run_until(26 * SECOND_NS);
+    world.cancel_actions();
+    typed(&mut world, "stop n1");
+    run_for(&mut world, 1);
+    let all = data_after_cleanup(&world, "All of them");
+    assert!(all.as_ref().is_some_and(|values| values.iter().all(Option::is_some)));
+    assert_eq!(data_after_cleanup(&world, &question.answers[question.right.unwrap()]), all);
+    assert!(data_after_cleanup(&world, "Only the newest").is_none(), "it can lose a write");
 }
