@@ -163,7 +163,8 @@ impl Running {
         self.propose_revocations(now_ns, effects);
     }
 
-    fn propose_revocations(&mut self, now_ns: u64, effects: &mut Effects) {
+    /// Fills the free places among the pending revocations. It runs at each tick, and when a revocation is applied.
+    pub(super) fn propose_revocations(&mut self, now_ns: u64, effects: &mut Effects) {
         if self.lease_work.expired.is_empty() {
             return;
         }

@@ -349,6 +349,7 @@ impl Running {
                 }
                 return;
             }
+            Some(Proposer::Expiry) => return self.propose_revocations(now_ns, effects),
             _ => (None, false),
         };
         let is_news = answer == Err(RequestError::NoSpace) && !self.is_known_to_be_full();

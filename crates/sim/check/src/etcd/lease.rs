@@ -76,7 +76,12 @@ pub(crate) struct Leases {
     extension_ns: u64,
     /// The leader of the fault-free quorum, its term, and the start of that period.
     alone: Option<(Node, u64, u64)>,
+    /// The expiry of each lease at the start of that period, by the leader's clock.
+    expiries_at_start: SharedMap<i64, u64>,
 }
+
+/// etcd revokes this many leases at a time. A leader that has revoked as many in a grace period is working off a backlog.
+const REVOCATIONS_AT_ONCE: usize = 16;
 
 impl Check for Leases {
     fn stepped(
@@ -133,19 +138,20 @@ impl Check for Leases {
             self.alone = None;
             return;
         };
-        match self.alone {
-            Some((leader, of_term, since_ns)) if (leader, of_term) == (node, term) => {
-                if results.now_ns >= since_ns + alone.patience_ns {
-                    self.alone = Some((node, term, results.now_ns));
-                    // A lease starts when the leader applies its grant.
-                    let mut open = facts.replay.model.leases().clone();
-                    let unapplied = self.granted.range(facts.shadows.of(node).now.applied + 1..);
-                    unapplied.for_each(|(_, lease)| _ = open.remove(lease));
-                    self.all_end(&open, node, alone.patience_ns, results);
-                }
-            }
-            _ => self.alone = Some((node, term, results.now_ns)),
+        let since_ns = self.alone.filter(|it| (it.0, it.1) == (node, term)).map(|it| it.2);
+        if since_ns.is_some_and(|since_ns| results.now_ns < since_ns + alone.patience_ns) {
+            return;
         }
+        // A lease starts when the leader applies its grant.
+        let mut open = facts.replay.model.leases().clone();
+        let unapplied = self.granted.range(facts.shadows.of(node).now.applied + 1..);
+        unapplied.for_each(|(_, lease)| _ = open.remove(lease));
+        let expiries = self.expiries(&open, node);
+        if since_ns.is_some() && !open.is_empty() {
+            self.all_end(&expiries, node, alone.patience_ns, results);
+        }
+        self.alone = Some((node, term, results.now_ns));
+        self.expiries_at_start = expiries;
     }
 
     fn disturbed(&mut self) {
@@ -261,30 +267,42 @@ impl Leases {
         });
     }
 
-    /// Checks L6: the leader has revoked all leases that expired more than `patience_ns` ago by its clock.
-    fn all_end(
-        &self,
-        open: &SharedSet<i64>,
-        node: Node,
-        patience_ns: u64,
-        results: &mut CheckResults,
-    ) {
-        let Some(clock) = self.clocks.get(&node) else { return };
-        let late = open.iter().find_map(|lease| {
+    /// Returns when each lease expires by a leader's clock.
+    fn expiries(&self, open: &SharedSet<i64>, node: Node) -> SharedMap<i64, u64> {
+        let expiry = |lease: &i64| {
+            let clock = self.clocks.get(&node)?;
             let ttl_s = self.ttls.get(lease)?.unsigned_abs();
             let started_ns = clock.started_ns.get(lease).copied();
             let restarted_ns = clock.leads_since_ns.max(clock.promoted_ns) + self.extension_ns;
             let since_ns =
                 started_ns.filter(|at_ns| *at_ns > clock.promoted_ns).unwrap_or(restarted_ns);
             // The minimum TTL is 1.5 times `extension_ns`.
-            let ends_ns = since_ns + (ttl_s * SECOND_NS).max(2 * self.extension_ns);
-            (ends_ns + patience_ns < clock.now_ns).then_some((*lease, ttl_s, ends_ns))
-        });
-        if open.is_empty() {
-            return;
-        }
+            Some((*lease, since_ns + (ttl_s * SECOND_NS).max(2 * self.extension_ns)))
+        };
+        open.iter().filter_map(expiry).collect()
+    }
+
+    /// Checks L6: the leader has revoked all leases that expired more than `patience_ns` ago by its clock, or has spent
+    /// the period on leases that expired earlier. etcd revokes in the order of expiry, at most 1,000 leases a second.
+    fn all_end(
+        &self,
+        expiries: &SharedMap<i64, u64>,
+        node: Node,
+        patience_ns: u64,
+        results: &mut CheckResults,
+    ) {
+        let Some(clock) = self.clocks.get(&node) else { return };
+        let is_queued = |ends_ns: u64| {
+            let earlier = self.expiries_at_start.iter().filter(|(_, at_ns)| **at_ns <= ends_ns);
+            let revoked = earlier.filter(|(lease, _)| expiries.get(lease).is_none());
+            revoked.count() >= REVOCATIONS_AT_ONCE
+        };
+        let oldest = expiries.iter().map(|(lease, ends_ns)| (*ends_ns, *lease)).min();
+        let late = oldest
+            .filter(|(ends_ns, _)| ends_ns + patience_ns < clock.now_ns && !is_queued(*ends_ns));
         results.check(Invariant::L6, late.is_none(), &[node], 0, || {
-            let (lease, ttl_s, ends_ns) = late.unwrap_or_default();
+            let (ends_ns, lease) = late.unwrap_or_default();
+            let ttl_s = self.ttls.get(&lease).copied().unwrap_or_default();
             say!(
                 "{node} is a stable leader but has not revoked lease {lease:x} (TTL {ttl_s} s), which expired {} \
                  ms ago by its clock",
@@ -486,7 +504,7 @@ mod tests {
             clock.started_ns.insert(7, 10 * SECOND_NS);
             leases.clocks.insert(LEADER, clock);
             let mut results = CheckResults::new();
-            leases.all_end(&open, LEADER, patience_ns, &mut results);
+            leases.all_end(&leases.expiries(&open, LEADER), LEADER, patience_ns, &mut results);
             results.violations().iter().map(|one| one.detail.clone()).collect::<Vec<_>>()
         };
         assert_eq!(told(21, true), [""; 0], "there is still time to end it");
@@ -620,5 +638,24 @@ mod tests {
         };
         assert_eq!(broken(7), [Invariant::L3], "a key hangs on it");
         assert_eq!(broken(6), [], "none does");
+    }
+
+    #[test]
+    fn overdue_lease_is_late_unless_the_leader_has_revoked_a_batch_of_earlier_leases() {
+        // Lease 0 expired at 10 s. The other leases were revoked in the grace period that ends at 30 s.
+        let is_late = |revoked: i64, their_expiry_s: u64| {
+            let (mut leases, mut results) = (Leases::default(), CheckResults::new());
+            leases.clocks.insert(LEADER, Clock { now_ns: 30 * SECOND_NS, ..Clock::default() });
+            let open: SharedMap<i64, u64> = [(0, 10 * SECOND_NS)].into_iter().collect();
+            leases.expiries_at_start = open.clone();
+            for lease in 1..=revoked {
+                leases.expiries_at_start.insert(lease, their_expiry_s * SECOND_NS);
+            }
+            leases.all_end(&open, LEADER, 12 * SECOND_NS, &mut results);
+            !results.violations().is_empty()
+        };
+        assert!(is_late(0, 9) && is_late(15, 9));
+        assert!(!is_late(16, 9) && !is_late(16, 10));
+        assert!(is_late(1_000, 11), "the leader has passed it over");
     }
 }

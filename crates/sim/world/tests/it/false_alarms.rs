@@ -189,3 +189,36 @@ fn path_with_too_many_parents_is_rejected() {
         assert!(error.to_string().contains("too many levels"), "{error}");
     }
 }
+
+/// Plays a burst of grants with a TTL of 10 s, 1 ms apart from 2 s on.
+fn burst_of_leases(count: u32, end_s: u32) -> World {
+    let grants = (0..count).map(|at| format!("{}ms lease grant 10", 2_000 + at));
+    let grants = grants.collect::<Vec<_>>().join("\n");
+    assert_holds(&format!("cluster etcd\n{grants}\n{end_s}s end"), &[])
+}
+
+fn leases_left(world: &World) -> usize {
+    let leader = world.machine(world.leader().unwrap()).server().unwrap();
+    leader.etcd().server().view().lessor().unwrap().ids().len()
+}
+
+/// Real etcd proposes a revocation as soon as one of its 16 pending revocations is done.
+#[test]
+fn burst_of_expired_leases_is_not_revoked_at_the_pace_of_the_ticks() {
+    // The last lease expires at 12.4 s. With 16 revocations per tick, it would last until 14.5 s.
+    assert_eq!(leases_left(&burst_of_leases(400, 13)), 0);
+}
+
+#[test]
+fn leases_that_wait_behind_other_revocations_are_not_late() {
+    // The grace period is 0.36 s, and etcd revokes at most 1,000 leases a second.
+    let grants = "2s lease grant 3\n".repeat(1_500);
+    let text = format!("cluster etcd nodes=1 tick=10ms election=3 sync=5ms..5ms\n{grants}8s end");
+    assert_eq!(leases_left(&assert_holds(&text, &[Invariant::L6])), 0);
+}
+
+#[test]
+#[ignore = "long tier: 4,000 leases"]
+fn thousands_of_leases_that_expire_together_hold() {
+    assert_eq!(leases_left(&burst_of_leases(4_000, 50)), 0);
+}
