@@ -12,6 +12,7 @@ use sim::scenario::{self, Action, Fault};
 use sim::view::{Claim, Label};
 use sim::world::World;
 
+use super::failed_start::needed_snapshot;
 use super::view;
 use crate::stages::last_write::Statement;
 use crate::viewer::etcd::flipped_rows;
@@ -19,6 +20,7 @@ use crate::viewer::etcd::flipped_rows;
 pub(super) fn refuses_wal(config: &ServerConfig, disk: &Disk) -> bool {
     let steps = Server::new(config.clone(), 0).recovery(disk);
     matches!(steps[..], [.., BootStep::Unreadable(_), BootStep::Refused(_)])
+        && needed_snapshot(&steps).is_none()
 }
 
 /// Finds a value of the user that the server's database has with flipped bits.

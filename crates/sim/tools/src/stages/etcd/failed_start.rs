@@ -3,7 +3,7 @@
 //! The startup is repeated on a copy of the disk, and its last step decides which file is to blame.
 
 use ::etcd::server::{BootStep, Cause, ServerEvent};
-use ::etcd::snap::DatabaseName;
+use ::etcd::snap::{DatabaseName, SnapName};
 use ::etcd::wal::WalError;
 use disk::Disk;
 use phrase::{Phrase, say};
@@ -30,6 +30,9 @@ pub(super) fn stage(world: &World, node: Node) -> Option<StageView> {
     if fatal.reason != exit.reason || fatal.cause != Cause::Invalid {
         return None;
     }
+    if let Some(name) = needed_snapshot(earlier) {
+        return Some(unusable_snapshot(node, name, &machine.disk));
+    }
     if let Some(BootStep::Unreadable(error)) = earlier.last() {
         return unreadable_wal(node, error, &machine.disk);
     }
@@ -42,7 +45,56 @@ fn exit(node: Node, sentence: Phrase, places: &[Place]) -> StageView {
     StageView::inside(node, StageName::Exit, sentence).at(places)
 }
 
+/// Returns the snapshot without which a startup has failed, although its WAL is intact.
+///
+/// A WAL never has the entries that a snapshot from the leader replaces. Without that snapshot, the next entry follows a
+/// gap. If there is no next entry, the commit index is beyond the log.
+pub(super) fn needed_snapshot(steps: &[BootStep]) -> Option<SnapName> {
+    let marks = steps
+        .iter()
+        .find_map(|step| if let BootStep::MarksRead(marks) = step { Some(marks) } else { None })?;
+    let (last, needed) = steps.iter().find_map(|step| {
+        if let BootStep::Unreadable(WalError::Hole { index, last, .. }) = step {
+            return Some((*last, index - 1));
+        }
+        let ServerEvent::Booted { last_index, commit, .. } = step.event()? else { return None };
+        Some((*last_index, *commit))
+    })?;
+    let mark = marks.last().filter(|mark| last < needed && needed <= mark.index)?;
+    Some(SnapName { term: mark.term, index: mark.index })
+}
+
+fn unusable_snapshot(node: Node, name: SnapName, disk: &Disk) -> StageView {
+    let broken = format!("{name}.broken");
+    let is_damaged = disk.exists(&format!("{SNAP_DIR}/{broken}"));
+    let short = short_name(&name.to_string());
+    let (sentence, claim) = if is_damaged {
+        (
+            say!(
+                "{node} exits: its snapshot {short} is damaged, and its WAL lacks the entries that it covered."
+            ),
+            Claim::HasFile(node, broken, true),
+        )
+    } else {
+        (
+            say!(
+                "{node} exits: its snapshot {short} is missing, and its WAL lacks the entries that it covered."
+            ),
+            Claim::HasFile(node, name.to_string(), false),
+        )
+    };
+    let branch = say!("no snapshot that the remaining WAL continues");
+    exit(node, sentence, &[Place::Snapshots])
+        .calling("Snapshotter.LoadNewestAvailable", "", branch)
+        .claiming([claim])
+}
+
 fn unreadable_wal(node: Node, error: &WalError, disk: &Disk) -> Option<StageView> {
+    // The record itself is intact.
+    if let WalError::Hole { index, last, .. } = error {
+        let sentence = say!("{node} exits: its WAL has a gap between entries {last} and {index}.");
+        return Some(exit(node, sentence, &[Place::Wal]));
+    }
     if let Some((path, offset)) = error.place() {
         let name = short_name(path.rsplit('/').next()?);
         let sentence =

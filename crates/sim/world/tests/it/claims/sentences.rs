@@ -2,6 +2,7 @@
 
 use std::fmt::Write as _;
 
+use sim::machine::Power;
 use sim::view::{Claim, Task};
 use sim::{Node, World};
 use sim_tools::stages::Preview;
@@ -228,6 +229,29 @@ fn claims_of_a_failed_start_name_the_damage() {
     reader.says(&["create /pet cow"]);
     reader.flip("snapshot.0", "quota");
     assert_says(&reader.says(&RESTART), &["none of its snapshots is readable"]);
+}
+
+#[test]
+fn claims_blame_a_received_snapshot_and_not_the_gap_that_it_covers() {
+    // Without a later entry, the WAL is readable, and raft panics at the commit index.
+    for later in [&[][..], &["put pet fox"]] {
+        let mut reader =
+            Reader::of_follower("cluster etcd nodes=3 seed=1 snapshot-count=10 catch-up=2");
+        reader.says(&["isolate SERVER", "load put count=30"]);
+        run_for(&mut reader.world, 3);
+        reader.says(&["heal"]);
+        run_for(&mut reader.world, 3);
+        reader.says(later);
+        reader.flip(".snap", "peerURLs");
+        for _ in 0..2 {
+            let said = reader.says(&["crash SERVER", "restart SERVER"]);
+            assert_says(&said, &[".snap is damaged, and its WAL lacks the entries"]);
+            let Power::Failed(exit) = reader.world.machine(reader.node).power() else {
+                panic!("{said}")
+            };
+            assert_eq!(exit.reason.contains("state.commit"), later.is_empty(), "{}", exit.reason);
+        }
+    }
 }
 
 #[test]
