@@ -1,7 +1,7 @@
 //! Adds a content hash to each file name in the built site.
 //!
-//! Browsers cache files by name, so without a hash a new page could load an old worker. Trunk hashes most names, but
-//! not the names of workers and copied files.
+//! Browsers cache files by name, so without a hash a new page could load an old worker. Trunk does not hash the names
+//! of workers and copied files, and it hashes the page's code before wasm-bindgen and wasm-opt change it.
 
 use std::fs;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
@@ -52,6 +52,7 @@ pub(crate) fn shorten_scripts(folder: &Path) -> Result<(), Failure> {
 
 /// Renames the files, and updates the files that mention them.
 pub(crate) fn name_by_content(folder: &Path) -> Result<(), Failure> {
+    rehash_page(folder)?;
     for (name, mentioned_in) in FILES {
         let renamed = hashed(name, &fs::read(folder.join(name))?);
         fs::rename(folder.join(name), folder.join(&renamed))?;
@@ -72,6 +73,26 @@ pub(crate) fn name_by_content(folder: &Path) -> Result<(), Failure> {
     Ok(())
 }
 
+/// Replaces Trunk's hash in `page-HASH.js` and `page-HASH_bg.wasm` with a hash of both final files. Only the document
+/// needs the new names, because www/start.js passes the module's address to the script.
+fn rehash_page(folder: &Path) -> Result<(), Failure> {
+    const ENDINGS: [&str; 2] = [".js", "_bg.wasm"];
+    let names =
+        fs::read_dir(folder)?.filter_map(|entry| entry.ok()?.file_name().into_string().ok());
+    let mut stems = names.filter_map(|name| Some(name.strip_suffix("_bg.wasm")?.to_owned()));
+    let old = stems.find(|stem| stem.starts_with("page-")).ok_or("Trunk has built no page")?;
+    let mut content = Vec::new();
+    for ending in ENDINGS {
+        content.extend(fs::read(folder.join(format!("{old}{ending}")))?);
+    }
+    let new = format!("page-{:016x}", hash(&content));
+    for ending in ENDINGS {
+        fs::rename(folder.join(format!("{old}{ending}")), folder.join(format!("{new}{ending}")))?;
+    }
+    let document = fs::read_to_string(folder.join(DOCUMENT))?;
+    Ok(fs::write(folder.join(DOCUMENT), document.replace(&old, &new))?)
+}
+
 /// Returns whether a name contains a hash. Trunk's hashes have up to 16 hex digits.
 fn has_hash(name: &str) -> bool {
     let is_hash = |part: &str| part.len() > 11 && part.bytes().all(|byte| byte.is_ascii_hexdigit());
@@ -80,22 +101,31 @@ fn has_hash(name: &str) -> bool {
 
 /// Turns `worker.js` into `worker-0123456789abcdef.js`.
 pub(crate) fn hashed(name: &str, content: &[u8]) -> String {
+    let (stem, extension) = name.split_once('.').unwrap_or((name, ""));
+    format!("{stem}-{:016x}.{extension}", hash(content))
+}
+
+fn hash(content: &[u8]) -> u64 {
     let mut hasher = DefaultHasher::new();
     content.hash(&mut hasher);
-    let (stem, extension) = name.split_once('.').unwrap_or((name, ""));
-    format!("{stem}-{:016x}.{extension}", hasher.finish())
+    hasher.finish()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn site(folder: &Path, code: &str) -> Vec<String> {
+    /// The names that Trunk gives the page's files, whatever wasm-bindgen and wasm-opt make of them.
+    const PAGE: [&str; 2] = ["page-5b36e73684c078fa.js", "page-5b36e73684c078fa_bg.wasm"];
+
+    /// Returns the names in the document of a site in which only one file has content.
+    fn site(folder: &Path, file: &str, code: &str) -> Vec<String> {
         fs::create_dir_all(folder).unwrap();
-        for (name, _) in FILES {
+        for name in FILES.map(|(name, _)| name).into_iter().chain(PAGE) {
             fs::write(folder.join(name), "").unwrap();
         }
-        fs::write(folder.join("worker_bg.wasm"), code).unwrap();
+        fs::write(folder.join(file), code).unwrap();
+        fs::write(folder.join(DOCUMENT), PAGE.join(" ") + " ").unwrap();
         for (name, mentioned_in) in FILES {
             for file in mentioned_in {
                 let text = fs::read_to_string(folder.join(file)).unwrap_or_default();
@@ -104,8 +134,11 @@ mod tests {
         }
         name_by_content(folder).unwrap();
         let page = fs::read_to_string(folder.join(DOCUMENT)).unwrap();
+        let name = |word: &str| word.trim_matches(['\'', '.', '/']).to_owned();
+        let names: Vec<String> = page.split_whitespace().map(name).collect();
+        assert!(names.iter().all(|name| folder.join(name).exists()), "{names:?}");
         fs::remove_dir_all(folder).unwrap();
-        page.split_whitespace().map(|name| name.trim_matches(['\'', '.', '/']).to_owned()).collect()
+        names
     }
 
     #[test]
@@ -117,9 +150,18 @@ mod tests {
     #[test]
     fn other_code_of_a_worker_changes_its_name_in_the_document_and_no_other() {
         let folder = std::env::temp_dir().join(format!("names-{}", std::process::id()));
-        let (one, other) = (site(&folder, "one"), site(&folder, "other"));
+        let [one, other] = ["one", "other"].map(|code| site(&folder, "worker_bg.wasm", code));
         let changed: Vec<&String> = one.iter().filter(|name| !other.contains(name)).collect();
-        assert_eq!(one.len(), 12);
+        assert_eq!(one.len(), 14);
         assert!(matches!(changed[..], [name] if name.starts_with("worker_loader-")), "{changed:?}");
+    }
+
+    #[test]
+    fn other_optimization_of_the_page_changes_its_names() {
+        let folder = std::env::temp_dir().join(format!("page-names-{}", std::process::id()));
+        for (at, file) in PAGE.into_iter().enumerate() {
+            let [one, other] = ["one", "other"].map(|code| site(&folder, file, code));
+            assert_ne!(one[at], other[at]);
+        }
     }
 }
