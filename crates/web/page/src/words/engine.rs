@@ -12,6 +12,10 @@ use crate::model::view_model::Part;
 
 use super::scenarios::{ENSEMBLE_SETTINGS, RAFT_SETTINGS, Setting};
 
+pub(super) const DATABASE_SIZE: Text = text!(
+    "The file’s size is the metric etcd_mvcc_db_total_size_in_bytes. A real file can look longer, because it has a sparse reserve."
+);
+
 pub(super) const SNAPSHOT_SINCE_3_7: Text = text!(
     "Real etcd 3.7 no longer reads `.snap` files at startup. The simulator starts 3.7 as 3.6 does."
 );

@@ -69,6 +69,11 @@ pub(crate) fn lane(lane: Lane) -> (Text, Option<Text>) {
     }
 }
 
+/// Says what a real server calls a lane's curves, if its files show another size.
+pub(crate) fn lane_hint(lane: Lane) -> Option<Text> {
+    (lane == Lane::Database).then_some(super::engine::DATABASE_SIZE)
+}
+
 /// Formats a time on the axis: `2.35 s`, `4:10`, `2:04:10`.
 pub(crate) fn clock(at_ns: u64) -> String {
     let seconds = at_ns / SECOND_NS;
@@ -342,7 +347,7 @@ fn explanation(cause: &Cause, node: Node, is_raft: bool) -> String {
             before(Metric::ReplayBytes)
         ),
         CauseKind::Quota => said!(
-            "At {time}, a database *reaches its quota*. The NOSPACE alarm now blocks puts. The file of {node} has {}.",
+            "At {time}, a database *reaches its quota*. The NOSPACE alarm now blocks puts. The database of {node} has {}.",
             after(Metric::DbBytes)
         ),
     }

@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use phrase::Text;
 use sim_view::timeline::BranchId;
 use sim_view::{Node, StepChange, Task};
 use web_protocol::{Request, StepsAct};
@@ -74,7 +75,9 @@ pub(super) fn LaneRow(props: &Props) -> Html {
                     <small>{ small }</small>
                 </p>
                 if let Some(note) = note {
-                    <small>{ note.html() }</small>
+                    <small title={words::lane_hint(lane).map(Text::spoken)}>
+                        { note.html() }
+                    </small>
                 }
                 if !settings.is_empty() {
                     <button
