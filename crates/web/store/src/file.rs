@@ -23,7 +23,7 @@ use web_protocol::TooLarge;
 use super::layout::{Key, RECORD_BYTES_MAX};
 use super::record::seal;
 use super::slice::{Slice, Write};
-use super::stored::{Records, Writer};
+use super::stored::{Records, Stored, Writer};
 
 const VERSION: &[u8] = b"2\n";
 const VERSION_1: &[u8] = b"1\n";
@@ -147,6 +147,12 @@ pub fn unpack(mut file: impl Read, bytes_max: u64) -> Result<(Records, String), 
     plain.fill()?;
     let name = if plain.position < plain.chunk.len() { plain.next()? } else { String::new() };
     Ok((records, name))
+}
+
+/// Joins the records of a file into its session, if it has one. Which record is damaged does not matter to the user, who can only get
+/// another copy.
+pub fn stored(records: Records) -> Result<Option<Stored>, FileError> {
+    Stored::from_records(records).map_err(|_| FileError::Malformed)
 }
 
 /// The decompressed content of a file.

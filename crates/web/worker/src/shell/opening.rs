@@ -24,7 +24,7 @@ use web_protocol::{
     Reopening, RequestId, RunId, Source, StorageStatus,
 };
 use web_store::lock::Ask;
-use web_store::{Backlog, StoreError, Stored, file, registry};
+use web_store::{Backlog, StoreError, file, registry};
 
 impl Shell {
     pub(super) fn open(self: &Rc<Self>, id: RequestId, source: Source) -> CommandFuture<'_> {
@@ -390,7 +390,7 @@ fn world_of(welcome: &str) -> World {
 /// Decodes a session file, and returns the name of its cluster too.
 fn read_file(file: impl std::io::Read, bytes_max: u64) -> Result<(StoredRun, String), Phrase> {
     let (records, name) = file::unpack(file, bytes_max).map_err(|error| error.say())?;
-    let stored = Stored::from_records(records).map_err(|damage| damage.say())?;
+    let stored = file::stored(records).map_err(|error| error.say())?;
     let stored = stored.ok_or(text!("the file is empty"))?;
     Ok((StoredRun::read(stored).map_err(|error| error.say())?, name))
 }

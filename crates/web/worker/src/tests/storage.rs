@@ -228,6 +228,9 @@ fn a_saved_session_that_was_cut_or_changed_is_refused() {
     for length in (0..file.len()).step_by(97) {
         assert!(file::unpack(&file[..length], u64::MAX).is_err(), "cut at {length}");
     }
+    let (mut records, _) = file::unpack(&file[..], u64::MAX).expect("our own file");
+    *records.checkpoint[0].1.last_mut().expect("it has content") ^= 1;
+    assert_eq!(file::stored(records).err(), Some(FileError::Malformed));
     assert_eq!(file::unpack(&b"PK"[..], u64::MAX).err(), Some(FileError::NotASession));
     assert_eq!(file::unpack(&b"quorarium session 3\n"[..], u64::MAX).err(), Some(FileError::Newer));
 }
