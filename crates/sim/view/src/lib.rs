@@ -103,7 +103,7 @@ pub use task::{Task, TaskOptions};
 pub use trail::{Ending, Trail, TrailKind, TrailStep};
 pub use turns::{LoopView, MemberView, ProgressView, TurnView};
 pub use what_if::{Anchor, Comparison, StepChange, StepForm, StepsForm};
-pub use writes::{Color, ITEM, Label, WriteView};
+pub use writes::{Color, ITEM, Label, WriteView, escape_bidi};
 pub use znodes::{
     SessionClient, SessionView, SessionsView, SnapshotsView, TreeView, ZnodeView, ZookeeperView,
 };

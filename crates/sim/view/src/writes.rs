@@ -20,18 +20,24 @@ fn item(value: &[u8]) -> Option<&[u8]> {
     (digits > 0 && padding.iter().all(|byte| *byte == b'.')).then_some(text)
 }
 
-/// Formats bytes as one line. It also escapes the signs that change the direction of text, since they would reverse the
-/// words around a label.
+/// Formats bytes as one line, which cannot reverse the words around a label.
 fn excerpt(bytes: &[u8]) -> String {
-    let mut text = String::new();
-    for sign in files::report::excerpt(bytes).chars() {
-        if matches!(sign, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}') {
-            text.extend(sign.escape_default());
+    escape_bidi(&files::report::excerpt(bytes))
+}
+
+/// Escapes Unicode's bidirectional controls, with which a user's text could reorder the words around it. A `<bdi>`
+/// element is not enough, because U+2069 ends its isolation. Right-to-left letters stay.
+pub fn escape_bidi(text: &str) -> String {
+    let is_control = |sign| matches!(sign, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+    let mut escaped = String::new();
+    for sign in text.chars() {
+        if is_control(sign) {
+            escaped.extend(sign.escape_default());
         } else {
-            text.push(sign);
+            escaped.push(sign);
         }
     }
-    text
+    escaped
 }
 
 /// A command or log entry, short enough for a tile. Unprintable bytes are escaped.

@@ -202,7 +202,7 @@ pub(super) fn remember(key: &str, choice: &str) {
 pub(crate) fn use_title(name: String) {
     use_effect_with(name, |name| {
         let before = document().title();
-        document().set_title(&format!("{name} · {}", words::NAME));
+        document().set_title(&format!("{} · {}", sim_view::escape_bidi(name), words::NAME));
         move || document().set_title(&before)
     });
 }

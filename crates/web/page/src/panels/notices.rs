@@ -157,9 +157,9 @@ fn sender(Heading { title, summary }: &Heading) -> Html {
         <span class="sender">
             { words::SENDER_SAYS }
             <bdi>
-                <b>{ title }</b>
+                <b>{ sim_view::escape_bidi(title) }</b>
                 { " " }
-                { summary }
+                { sim_view::escape_bidi(summary) }
             </bdi>
         </span>
     }

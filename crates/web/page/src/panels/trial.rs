@@ -16,7 +16,7 @@ pub(super) fn trial(actions: &Actions, Trial { task, sequel }: &Trial) -> Html {
     let said = html! {
         <span class="told">
             <b>{ words::TRY_IT.html() }</b>
-            { with_code(words::story(&task.task)) }
+            { with_code(&words::story(&task.task)) }
         </span>
     };
     let next = sequel.clone().map(|sequel| {
@@ -35,7 +35,7 @@ pub(super) fn trial(actions: &Actions, Trial { task, sequel }: &Trial) -> Html {
         >
             <details class="result">
                 <summary>{ words::TRY_RESULT.html() }</summary>
-                { with_code(words::story(&task.result)) }
+                { with_code(&words::story(&task.result)) }
             </details>
             { next }
         </Notice>

@@ -1,6 +1,7 @@
 //! UI text for scenarios: the new cluster form, the editor and story translation.
 
 use phrase::{Text, looked_up, text};
+use sim_view::escape_bidi;
 
 use crate::model::scenarios::Scenario;
 
@@ -262,8 +263,13 @@ pub(super) static ENSEMBLE_SETTINGS: [Setting; 9] = [
     SEED,
 ];
 
+/// Returns a scenario's sentence for display. Anybody can have written it, so its bidirectional controls are escaped.
+pub(crate) fn story(sentence: &str) -> String {
+    escape_bidi(translated(sentence))
+}
+
 /// Translates a sentence of a gallery story. Other scenarios are left untranslated.
-pub(crate) fn story(sentence: &str) -> &str {
+pub(crate) fn translated(sentence: &str) -> &str {
     if sentence == FIXED_SAYS.english() {
         FIXED_SAYS.spoken()
     } else {
@@ -273,9 +279,9 @@ pub(crate) fn story(sentence: &str) -> &str {
 
 /// Translates the title of a scenario, which may be the one without its bug.
 pub(crate) fn story_title(title: &str) -> String {
-    match title.strip_suffix(FIXED).filter(|title| story(title) != *title) {
+    match title.strip_suffix(FIXED).filter(|title| translated(title) != *title) {
         Some(title) => said!("{} (fixed)", story(title)),
-        None => story(title).to_owned(),
+        None => story(title),
     }
 }
 

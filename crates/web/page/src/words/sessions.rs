@@ -30,7 +30,7 @@ pub(crate) fn unnamed(number: u32) -> String {
 
 /// Returns a session's display name.
 pub(crate) fn name(entry: &Entry) -> String {
-    if entry.name.is_empty() { unnamed(entry.number) } else { entry.name.clone() }
+    if entry.name.is_empty() { unnamed(entry.number) } else { sim_view::escape_bidi(&entry.name) }
 }
 
 /// Summarizes a session. The current time is in milliseconds.

@@ -1,7 +1,7 @@
 //! UI text for the Share dialog, and its output formats: Markdown, issue text, an iframe and a picture's name.
 
 use phrase::{Text, text};
-use sim_view::{Condition, one_line};
+use sim_view::{Condition, escape_bidi, one_line};
 
 use crate::model::card::SharedRun;
 use crate::model::invariants::firsts;
@@ -203,6 +203,7 @@ fn embedded(address: &str, language: &str, theme: Theme) -> String {
 }
 
 fn escaped(text: &str, signs: &str, code: impl Fn(char) -> String) -> String {
+    let text = escape_bidi(text);
     text.chars().map(|one| if signs.contains(one) { code(one) } else { one.to_string() }).collect()
 }
 
@@ -249,6 +250,16 @@ mod tests {
              title=\"a](b) &#60;i&#62;&#34;c&#34;\" width=\"100%\" height=\"680\" loading=\"lazy\" \
              allow=\"clipboard-write\"></iframe>"
         );
+    }
+
+    #[test]
+    fn a_title_cannot_reverse_the_words_after_it() {
+        let odd = seen("a\u{2069}\u{202e}b");
+        let address = "https://lab.example/";
+        assert_eq!(markdown(&odd, address), r"[a\\u{2069}\\u{202e}b, 2.3 s](https://lab.example/)");
+        assert!(frame(&odd, address, "en", Theme::Auto).contains(r#"title="a\u{2069}\u{202e}b""#));
+        assert_eq!(crate::words::story_title("a\u{202e}b"), r"a\u{202e}b");
+        assert_eq!(crate::words::story("שלום \u{2067}a"), r"שלום \u{2067}a");
     }
 
     #[test]

@@ -93,11 +93,12 @@ pub(crate) fn missed(clicked: Node, wanted: Node, command: &str) -> String {
 }
 
 /// Returns the label of a step that introduces a word. A translated sentence has its own word between asterisks.
-pub(crate) fn introduced<'a>(word: &'a str, sentence: &'a str) -> &'a str {
-    Some(story(sentence))
+pub(crate) fn introduced(word: &str, sentence: &str) -> String {
+    let word = Some(super::translated(sentence))
         .filter(|own| *own != sentence)
         .and_then(|own| own.split('*').nth(1))
-        .unwrap_or(word)
+        .unwrap_or(word);
+    sim_view::escape_bidi(word)
 }
 
 /// The nouns that name something in the picture.

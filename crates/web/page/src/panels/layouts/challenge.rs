@@ -24,7 +24,7 @@ pub(super) fn challenge(
     (scene, attempt): (&ViewModel, &ChallengeView),
     motion: &SharedMotion,
 ) -> Html {
-    let told = |text: &str| sentence(page, scene, words::story(text), false);
+    let told = |text: &str| sentence(page, scene, &words::story(text), false);
     let is_over = attempt.is_solved() || attempt.is_fixed;
     let selected = page.looked_at().map(|view| view.node);
     html! {
@@ -327,7 +327,7 @@ fn note(actions: &Actions, page: &Page, scene: &ViewModel, attempt: &ChallengeVi
     let hint = page.story.hint.and_then(|at| Some((at, attempt.hints.get(at)?)));
     let dead_end = attempt.dead_end.as_ref().filter(|_| !attempt.is_fixed);
     let (class, title, text) = if let Some((at, hint)) = hint {
-        ("hint", words::hint(at + 1, attempt.hints.len()), words::story(hint).to_owned())
+        ("hint", words::hint(at + 1, attempt.hints.len()), words::story(hint))
     } else {
         let class = if attempt.is_solved() {
             "won"
@@ -345,7 +345,7 @@ fn note(actions: &Actions, page: &Page, scene: &ViewModel, attempt: &ChallengeVi
             <p class="dead-end">
                 <b class="broken">{ words::DEAD_END.html() }</b>
                 { " " }
-                { sentence(page, scene, words::story(why), false) }
+                { sentence(page, scene, &words::story(why), false) }
                 { " " }
                 <button {onclick}>{ words::undo_move(number) }</button>
             </p>

@@ -64,7 +64,7 @@ pub(super) fn exercise(
 }
 
 fn told(text: &str) -> Html {
-    with_code(words::story(text))
+    with_code(&words::story(text))
 }
 
 fn go_back(actions: &Actions, lines: usize) -> Callback<MouseEvent> {

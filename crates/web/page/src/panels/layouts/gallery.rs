@@ -124,16 +124,16 @@ fn list(actions: &Actions, all: &[Scenario], wanted: &str) -> Html {
 /// Returns the text in which a search looks: both languages, and the commands and sentences of the scenario.
 fn searched(one: &Scenario) -> String {
     let bug = if one.has_bug { words::INJECTED_BUG.spoken() } else { "" };
-    let sentences: Vec<&str> = one.sentences().map(words::story).collect();
+    let sentences: Vec<&str> = one.sentences().map(words::translated).collect();
     [
         &one.name,
         &one.keywords,
         &sentences.join(" "),
         &one.group,
         &one.text,
-        words::story(&one.group),
-        words::story(&one.title),
-        words::story(&one.says),
+        words::translated(&one.group),
+        words::translated(&one.title),
+        words::translated(&one.says),
         bug,
     ]
     .join(" ")

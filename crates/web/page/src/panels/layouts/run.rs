@@ -3,7 +3,7 @@
 //! It walks through the run's notes, or else through its stages, or through the marks of *Over time*. It shows no
 //! outcome that the displayed moment has not reached.
 
-use sim_view::{RunRow, Staging, StepsView};
+use sim_view::{RunRow, Staging, StepsView, escape_bidi};
 use web_protocol::{Command, Move};
 use yew::prelude::*;
 
@@ -88,13 +88,13 @@ fn said(actions: &Actions, page: &Page, scene: &ViewModel) -> Html {
         <>
             if let Some(summary) = above {
                 <p class="cause summary">
-                    <bdi>{ summary }</bdi>
+                    <bdi>{ escape_bidi(summary) }</bdi>
                 </p>
             }
             if let Some(text) = authored {
                 <h2 class="authored">
                     <small>{ notes::AUTHORS_NOTE.html() }</small>
-                    <bdi>{ text }</bdi>
+                    <bdi>{ escape_bidi(text) }</bdi>
                 </h2>
             } else {
                 <h2>{ own_sentence(page, scene) }</h2>

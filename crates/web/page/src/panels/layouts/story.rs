@@ -183,7 +183,7 @@ pub(super) fn steps(actions: &Actions, story: &Story, narration: &NarrationView)
         let word = narration.words.get(step as usize - 1).and_then(Option::as_ref);
         let word = word.map(|(word, sentence)| words::introduced(word, sentence));
         let is_current = step == story.step && !(story.is_between && story.has_arrived());
-        dot((step <= story.step, is_current), words::note(step), word.map(str::to_owned), onclick)
+        dot((step <= story.step, is_current), words::note(step), word, onclick)
     };
     html! {
         <ol class="way" aria-label={words::NOTES.spoken()}>{ for (1..=narration.of).map(step) }</ol>
@@ -219,7 +219,7 @@ fn on_the_way(page: &Page, scene: &ViewModel, narration: &NarrationView) -> Html
         NarrationView { meanwhile, upcoming, .. } if meanwhile.is_empty() => {
             words::story(upcoming).replace('*', "")
         }
-        NarrationView { meanwhile, .. } => words::story(meanwhile).to_owned(),
+        NarrationView { meanwhile, .. } => words::story(meanwhile),
     };
     within("h2", "watching", sentence(page, scene, &text, false))
 }
@@ -230,7 +230,7 @@ fn step(actions: &Actions, page: &Page, scene: &ViewModel, narration: &Narration
     let text = match page.story.missed.zip(click.as_ref()) {
         Some((clicked, (wanted, command))) => words::missed(clicked, *wanted, command),
         None if narration.text.is_empty() => words::without_sentence(narration.number).to_string(),
-        None => words::story(&narration.text).to_owned(),
+        None => words::story(&narration.text),
     };
     let below: Vec<Html> = match answers(actions, page, scene, narration) {
         Some(answers) => answers,
@@ -286,7 +286,7 @@ fn judged(page: &Page, scene: &ViewModel, narration: &NarrationView, chosen: usi
         .map(|reason| words::story(reason))
         .filter(|it| !it.is_empty());
     let is_right = narration.right == Some(chosen);
-    let verdict = match (narration.right, reason) {
+    let verdict = match (narration.right, &reason) {
         (None, None) => return within("b", "", words::SEE_NEXT),
         (None, Some(_)) => String::new(),
         (Some(right), _) => {
@@ -294,7 +294,7 @@ fn judged(page: &Page, scene: &ViewModel, narration: &NarrationView, chosen: usi
         }
     };
     let verdict = within("b", if is_right { "agreed" } else { "undecided" }, verdict);
-    html! { <p>{ verdict }{ " " }{ reason.map(|reason| sentence(page, scene, reason, false)) }</p> }
+    html! { <p>{ verdict }{ " " }{ reason.map(|reason| sentence(page, scene, &reason, false)) }</p> }
 }
 
 /// Draws a button that runs the commands of the last sentence in the workbench.

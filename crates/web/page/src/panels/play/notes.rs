@@ -45,7 +45,7 @@ pub(super) fn draw(
                 if written.words.text.is_empty() {
                     <i>{ words::NEEDS_TEXT.html() }</i>
                 } else {
-                    <bdi>{ &written.words.text }</bdi>
+                    <bdi>{ sim_view::escape_bidi(&written.words.text) }</bdi>
                 }
             </button>
             <button
