@@ -39,7 +39,7 @@ pub(crate) struct Arguments {
     /// Allow TTL nodes, like ZooKeeper's `zookeeper.extendedTypesEnabled`.
     #[arg(long)]
     extended_types: bool,
-    /// etcd release to simulate: 3.4.0 to 3.4.45, 3.5.0 to 3.5.33, 3.6.0 to 3.6.14 or 3.7.0 to 3.7.1; 3.6 means the newest
+    /// etcd release to simulate: 3.4.0 to 3.4.45, 3.5.0 to 3.5.37, 3.6.0 to 3.6.18 or 3.7.0 to 3.7.5; 3.6 means the newest
     /// patch [default: 3.4.34].
     #[arg(long, value_name = "VERSION", conflicts_with_all = ["file", "zookeeper"])]
     etcd_version: Option<etcd::release::Version>,

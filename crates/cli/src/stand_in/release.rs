@@ -64,16 +64,16 @@ mod tests {
     fn a_directory_keeps_its_release_unless_another_is_named() {
         for (named, stored, expected) in [
             ("", "3.4.0", "3.4.45 None"),
-            ("", "3.0.0 3.5.0", "3.5.33 None"),
-            ("", "3.5.0 3.6.0", "3.6.14 None"),
+            ("", "3.0.0 3.5.0", "3.5.37 None"),
+            ("", "3.5.0 3.6.0", "3.6.18 None"),
             ("3.5.0", "3.5.0", "3.5.0 None"),
             ("3.6.1", "3.5.0", "3.6.1 Some(\"upgrading the data directory from etcd 3.5 to 3.6.1;"),
             ("3.4.23", "3.3.0", "3.4.23 Some(\"upgrading the data directory from etcd 3.3"),
             ("", "3.0.0", "3.4.45 Some(\"the data directory does not show its release"),
             ("", "3.3.0", "the data directory is from etcd 3.3, which is not simulated"),
-            ("", "3.7.0", "3.7.1 None"),
+            ("", "3.7.0", "3.7.5 None"),
             ("", "3.8.0", "the data directory is from etcd 3.8, but"),
-            ("3.6.14", "3.6.0 3.7.0", "invalid downgrade"),
+            ("3.6.18", "3.6.0 3.7.0", "invalid downgrade"),
             ("3.4.45", "3.5.0", "invalid downgrade"),
         ] {
             let versions: Vec<String> = stored.split(' ').map(String::from).collect();

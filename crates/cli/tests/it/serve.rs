@@ -125,7 +125,7 @@ fn the_etcd_version_is_reported_and_recorded() {
     assert!(std::fs::read_to_string(recording).unwrap().contains(" version=3.6.14"));
     let unknown = quorarium(&["serve", "--etcd-version", "3.8.0"]);
     assert_eq!(unknown.status.code(), Some(2));
-    assert!(String::from_utf8_lossy(&unknown.stderr).contains("3.7.0 to 3.7.1 are known"));
+    assert!(String::from_utf8_lossy(&unknown.stderr).contains("3.7.0 to 3.7.5 are known"));
 }
 
 #[test]

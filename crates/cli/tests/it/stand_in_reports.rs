@@ -234,7 +234,7 @@ fn reports_fail_after_a_startup_error_or_without_a_scene() {
     let typo = format!("{flags} QUORARIUM_SCENES=stall QUORARIUM_ETCD_VERSION=v3.5");
     let mut etcd = Etcd::start(&folder, &typo);
     etcd.logged("unrecognized environment variable QUORARIUM_SCENES", "msg");
-    assert_eq!(etcd.post("maintenance/status", &json!({}))["version"], "3.5.33");
+    assert_eq!(etcd.post("maintenance/status", &json!({}))["version"], "3.5.37");
     etcd.stop(Signal::TERM);
     let (code, text) = reports(&folder);
     assert!(code == 1 && text.contains("failed: there is no report"), "{text}");

@@ -65,7 +65,7 @@ pub(super) fn act(world: &mut World, line: &str) {
 
 #[test]
 fn a_directory_boots_with_the_minor_version_that_wrote_it() {
-    for (written, simulated) in [("3.4.23", "3.4.34"), ("3.5.12", "3.5.33"), ("3.6.4", "3.6.14")] {
+    for (written, simulated) in [("3.4.23", "3.4.34"), ("3.5.12", "3.5.37"), ("3.6.4", "3.6.18")] {
         let before =
             lived(&format!("cluster etcd nodes=1 segment=16KB version={written}\n3s put a 1\n"));
         let session = session(&files_of(&before, &[1]));

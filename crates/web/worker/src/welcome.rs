@@ -7,7 +7,7 @@
 /// travel, and a load brings the first snapshot within half a minute.
 pub const FIRST_VISIT: &str = "cluster etcd nodes=3 seed=42 tick=50ms latency=6ms..18ms sync=2ms..8ms \
     throughput=100MB/s segment=32KiB max-wals=2 max-snapshots=2 \
-    version=3.6.14 snapshot-count=250 catch-up=50 auto-compaction=10000\n";
+    version=3.6.18 snapshot-count=250 catch-up=50 auto-compaction=10000\n";
 
 /// Defines an ensemble that is slow enough to see every packet at ×1/10, with the tick of the recorded real ensembles.
 /// `commitLogCount` is scaled down, so that a follower that misses 100 writes needs a snapshot. The superuser, whose
@@ -31,7 +31,7 @@ pub fn welcome(name: &str) -> Option<&'static str> {
         "etcd-5" => Some(
             "cluster etcd nodes=5 seed=42 tick=50ms latency=6ms..18ms sync=2ms..8ms throughput=100MB/s \
             segment=32KiB max-wals=2 max-snapshots=2 \
-            version=3.6.14 snapshot-count=250 catch-up=50 auto-compaction=10000\n",
+            version=3.6.18 snapshot-count=250 catch-up=50 auto-compaction=10000\n",
         ),
         "zookeeper" => Some(
             "cluster zookeeper nodes=1 seed=42 tick=500ms latency=6ms..18ms sync=2ms..8ms throughput=100MB/s \
@@ -41,7 +41,7 @@ pub fn welcome(name: &str) -> Option<&'static str> {
         "ensemble-5" => Some(ensemble!(5)),
         "small-quota" => Some(
             "cluster etcd nodes=3 seed=42 tick=50ms latency=6ms..18ms sync=2ms..8ms throughput=100MB/s segment=128KiB \
-            version=3.6.14 snapshot-count=250 catch-up=50 quota=128KiB\n",
+            version=3.6.18 snapshot-count=250 catch-up=50 quota=128KiB\n",
         ),
         _ => None,
     }

@@ -119,7 +119,7 @@ fn several_servers_refuse_damage_that_their_export_would_hide() {
 
 #[test]
 fn a_directory_keeps_its_release_until_a_variable_names_another() {
-    for (old, kept, words) in [("3.5.30", "3.5.33", ""), ("3.4.23", "3.4.45", THREE)] {
+    for (old, kept, words) in [("3.5.30", "3.5.37", ""), ("3.4.23", "3.4.45", THREE)] {
         let folder =
             with_data(&format!("release-{old}"), &format!("{words} QUORARIUM_ETCD_VERSION={old}"));
         let versions = inspect(&folder)["versions"].take();
@@ -129,8 +129,8 @@ fn a_directory_keeps_its_release_until_a_variable_names_another() {
         assert!(!json!(etcd.log).to_string().contains("its release"), "{:?}", etcd.log);
         assert_eq!(inspect(&folder)["versions"], versions);
 
-        let etcd = run(&folder, "QUORARIUM_ETCD_VERSION=3.6.14", &[]);
-        let line = format!("upgrading the data directory from etcd {} to 3.6.14", &old[..3]);
+        let etcd = run(&folder, "QUORARIUM_ETCD_VERSION=3.6.18", &[]);
+        let line = format!("upgrading the data directory from etcd {} to 3.6.18", &old[..3]);
         assert_eq!(etcd.logged(&line, "level"), "warn");
         assert_refused(&folder, &format!("QUORARIUM_ETCD_VERSION={old}"), "invalid downgrade");
     }
@@ -141,7 +141,7 @@ fn a_directory_of_a_newer_release_is_refused() {
     let folder = with_data("release-3.8", "");
     replace_in_database(&folder, "3.6.0", "3.8.0");
     assert_refused(&folder, "", "is from etcd 3.8");
-    assert_refused(&folder, "QUORARIUM_ETCD_VERSION=3.6.14", "is from etcd 3.8");
+    assert_refused(&folder, "QUORARIUM_ETCD_VERSION=3.6.18", "is from etcd 3.8");
 }
 
 #[test]

@@ -28,7 +28,8 @@ pub(super) struct Forbidden {
     pub(super) space: bool,
     /// All changes are blocked.
     change: bool,
-    /// An alarm was raised since the server started. Permission checks are skipped until an alarm is cleared.
+    /// Permission checks are skipped. Before 3.5.36, that lasts from the raising of an alarm until an alarm is cleared,
+    /// or the server restarts.
     pub(super) passes_users: bool,
 }
 
@@ -90,7 +91,8 @@ impl Forbidden {
             AlarmAction::Activate if !stands => {
                 store.set(Bucket::Alarm, &key, Bytes::new());
                 if others == 0 && own.kind != AlarmKind::None {
-                    *self = Forbidden { passes_users: true, ..Self::by(&[own]) };
+                    let passes_users = !version.has(Rule::CHECKS_DURING_ALARM);
+                    *self = Forbidden { passes_users, ..Self::by(&[own]) };
                 }
             }
             AlarmAction::Activate => {}

@@ -318,6 +318,21 @@ fn an_alarm_for_space_forbids_what_takes_room_until_it_is_cleared() {
 }
 
 #[test]
+fn an_alarm_suspends_permission_checks_only_before_3_5_36() {
+    for (version, passes) in
+        [("3.4.45", true), ("3.5.35", true), ("3.5.36", false), ("3.6.0", false)]
+    {
+        let mut applier = applier();
+        applier.version = version.parse().unwrap();
+        let (action, alarm) = (AlarmAction::Activate.into(), AlarmType::Nospace.into());
+        let alarm = Some(AlarmRequest { action, member_id: 1, alarm });
+        unasked(&mut applier, 1, InternalRaftRequest { alarm, ..InternalRaftRequest::default() })
+            .unwrap();
+        assert_eq!((applier.has_alarm(), applier.passes_users()), (true, passes), "{version}");
+    }
+}
+
+#[test]
 fn a_put_that_keeps_what_its_transaction_deleted_stops_the_server_as_it_does_etcd() {
     let mut applier = applier();
     applier.apply(&put(1, "k", "v")).unwrap();

@@ -14,7 +14,7 @@ use crate::mvcc::Rules;
 /// The first known minor version.
 pub const FIRST_MINOR: u16 = 4;
 /// The last known patch of each minor version from [`FIRST_MINOR`] on.
-pub const LAST_PATCHES: [u16; 4] = [45, 33, 14, 1];
+pub const LAST_PATCHES: [u16; 4] = [45, 37, 18, 5];
 
 /// A release of etcd.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -94,7 +94,7 @@ impl fmt::Display for Version {
 /// The text does not name a simulated release.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, phrase::Say)]
 #[say(
-    "unknown version {text:?}: 3.4.0 to 3.4.45, 3.5.0 to 3.5.33, 3.6.0 to 3.6.14 and 3.7.0 to 3.7.1 are known"
+    "unknown version {text:?}: 3.4.0 to 3.4.45, 3.5.0 to 3.5.37, 3.6.0 to 3.6.18 and 3.7.0 to 3.7.5 are known"
 )]
 pub struct UnknownVersion {
     /// The text.
@@ -132,21 +132,21 @@ mod tests {
 
     #[test]
     fn versions_without_a_patch_mean_the_newest_patch() {
-        for text in ["3.6", "v3.6", "v3.6.14"] {
-            assert_eq!(text.parse(), Ok(Version::new(6, 14)), "{text}");
+        for text in ["3.6", "v3.6", "v3.6.18"] {
+            assert_eq!(text.parse(), Ok(Version::new(6, 18)), "{text}");
         }
     }
 
     #[test]
     fn an_unknown_version_is_an_error_that_lists_the_known_versions() {
         for text in [
-            "3.3.27", "3.4.46", "3.5.34", "3.6.15", "3.7.2", "3.8.0", "3.8", "4.5.0", "3.5.1.1", "",
+            "3.3.27", "3.4.46", "3.5.38", "3.6.19", "3.7.6", "3.8.0", "3.8", "4.5.0", "3.5.1.1", "",
         ] {
             let error = text.parse::<Version>().unwrap_err().to_string();
             for (minor, last) in (FIRST_MINOR..=Version::NEWEST.minor).zip(LAST_PATCHES) {
                 assert!(error.contains(&format!("3.{minor}.0 to 3.{minor}.{last}")), "{error}");
             }
         }
-        assert_eq!("3.7.1".parse(), Ok(Version::NEWEST));
+        assert_eq!("3.7.5".parse(), Ok(Version::NEWEST));
     }
 }

@@ -86,7 +86,9 @@ rules! {
     STARTS_WITHOUT_SNAP_FILES = [NO, NO, NO, ALL]:
         "`.snap` files are ignored: the snapshot comes from the WAL, the voters from the database";
     PANICS_ON_V2_ENTRIES = [NO, NO, NO, ALL]:
-        "any v2 WAL entry after the last snapshot prevents startup; 3.4 and 3.5 write one at every start";
+        "a v2 WAL entry after the last snapshot prevents startup; 3.4 and 3.5 write one at every start";
+    DROPS_V2_METADATA = [NO, NO, NO, 4]:
+        "v2 entries for member attributes and the cluster version are dropped instead (#22804)";
     CHECKS_TXN_READS = [NO, NO, NO, ALL]:
         "a transaction's reads are checked on every member and at startup (#18667)";
 
@@ -120,7 +122,9 @@ rules! {
     ADDS_MEMBER_WITH_QUORUM = [NO, 30, 11, ALL]:
         "`member add` needs a connected quorum of the larger cluster, not all voters";
     COMBINES_ALARMS = [NO, NO, ALL, ALL]:
-        "all active alarms are enforced, and permissions are checked during an alarm";
+        "all active alarms are enforced";
+    CHECKS_DURING_ALARM = [NO, 36, ALL, ALL]:
+        "permissions are checked during an alarm (#22386)";
     CHECKS_TXN_IN_ORDER = [NO, NO, ALL, ALL]:
         "a transaction fails with the error of its first invalid operation, not of its first invalid put";
     IGNORES_EMPTY_ALARM = [NO, ALL, ALL, ALL]:
@@ -129,6 +133,12 @@ rules! {
         "puts in nested transactions count toward the quota, and fail during a NOSPACE alarm (#22139)";
     FORCED_CLUSTER_KEEPS_APPLIED = [NO, 22, 1, ALL]:
         "`--force-new-cluster` keeps the entries that the database has applied beyond the WAL's commit index (#20055)";
+    FORCED_CLUSTER_CHECKS_WAL = [NO, 36, 17, 4]:
+        "it refuses a database that is ahead of the WAL, instead of leaving an unreadable WAL (#22686)";
+    SYNCS_RECEIVED_NAME = [NO, 35, 15, 2]:
+        "the directory is synced after a database is received from the leader (#22340)";
+    SYNCS_DEFRAGMENTED_NAME = [NO, 37, 18, 5]:
+        "the directory is synced after a defragmentation";
     ROOT_ROLE_HAS_ALL_KEYS = [NO, NO, ALL, ALL]:
         "`role get root` lists one permission for all keys";
     RENEWS_KNOWN_LEASES_AT_ONCE = [NO, NO, NO, ALL]:
@@ -217,6 +227,8 @@ rules! {
         "`defrag` prints how long it took";
     COUNTS_LIVE_KEYS = [NO, NO, ALL, ALL]:
         "`snapshot status` counts the current keys instead of all rows";
+    COMPARES_LEASES = [NO, NO, 16, NO]:
+        "`txn` compares a lease, given in hexadecimal, instead of panicking (#22542)";
 
     // Flags.
     HAS_FEATURE_GATES = [NO, NO, ALL, ALL]:

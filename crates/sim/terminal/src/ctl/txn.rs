@@ -4,6 +4,7 @@
 
 use etcd::proto::go::quote;
 use etcd::proto::rpc;
+use etcd::release::{Rule, Version};
 use etcd::request::Request;
 use shell::{Output, Stream};
 use sim::engine::etcd::{Command, Compare, CompareResult, CompareTarget, Txn, TxnRequest};
@@ -25,8 +26,9 @@ pub(super) fn txn(run: &mut Run<'_, '_>) -> Ran {
     if input.is_empty() {
         return Err(not_simulated("typing a transaction without `<<EOF` or a pipe"));
     }
+    let version = run.version();
     let txn = Txn {
-        compares: list(run, &mut input, "compares:", compare)?,
+        compares: list(run, &mut input, "compares:", |line| compare(line, version))?,
         success: list(run, &mut input, "success requests (get, put, del):", request)?,
         failure: list(run, &mut input, "failure requests (get, put, del):", request)?,
     };
@@ -39,7 +41,7 @@ fn list<T>(
     run: &mut Run<'_, '_>,
     input: &mut &str,
     prompt: &str,
-    parse: fn(&str) -> Ran<T>,
+    parse: impl Fn(&str) -> Ran<T>,
 ) -> Ran<Vec<T>> {
     if run.arguments.is_set("interactive") {
         run.output.line(prompt);
@@ -91,7 +93,7 @@ impl<'a> Operands<'a> {
     }
 }
 
-fn compare(line: &str) -> Ran<Compare> {
+fn compare(line: &str, version: Version) -> Ran<Compare> {
     let malformed = |detail: &str| invalid("malformed comparison", &format!("{line}{detail}"));
     let (target, rest) = line.split_once('(').ok_or_else(|| malformed(""))?;
     let mut operands = Operands::default();
@@ -101,13 +103,16 @@ fn compare(line: &str) -> Ran<Compare> {
         return Err(malformed(&format!("; got {target}({}) {operator} \"\"", quote(&key))));
     }
     let value = text(value)?;
-    let number = || value.parse().map_err(|_| invalid("invalid txn compare request", line));
+    let in_base = |base| {
+        i64::from_str_radix(&value, base).map_err(|_| invalid("invalid txn compare request", line))
+    };
     let target = match target {
-        "c" | "create" => CompareTarget::Create(number()?),
-        "m" | "mod" => CompareTarget::Mod(number()?),
-        "ver" | "version" => CompareTarget::Version(number()?),
+        "c" | "create" => CompareTarget::Create(in_base(10)?),
+        "m" | "mod" => CompareTarget::Mod(in_base(10)?),
+        "ver" | "version" => CompareTarget::Version(in_base(10)?),
         "val" | "value" => CompareTarget::Value(value),
-        // Every release up to 3.7.1 passes the ID as a string, where the client library needs a number.
+        "lease" if version.has(Rule::COMPARES_LEASES) => CompareTarget::Lease(in_base(16)?),
+        // The other releases pass the ID as a string, where the client library needs a number.
         "lease" => return Err(go_panic("bad value")),
         _ => return Err(malformed(&format!(" (unknown target {target})"))),
     };

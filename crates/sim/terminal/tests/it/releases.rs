@@ -93,3 +93,18 @@ fn health_and_alarms_follow_the_release() {
         }
     }
 }
+
+#[test]
+fn txn_compares_a_lease_from_3_6_16() {
+    let txn = |id: &str| format!("etcdctl txn <<E\nlease(\"k\") = \"{id}\"\n\n\n\nE");
+    let mut session = of_release("3.6.16");
+    let granted = session.ok("etcdctl lease grant 600");
+    let id = granted.split(' ').nth(1).unwrap();
+    session.ok(&format!("etcdctl put k v --lease={id}"));
+    assert_eq!(session.ok(&txn(id)), "SUCCESS\n");
+    assert_eq!(session.ok(&txn("ff")), "FAILURE\n");
+    assert!(session.error(&txn("x")).contains("invalid txn compare request"));
+    for version in ["3.5.37", "3.6.15", "3.7.5"] {
+        assert!(of_release(version).error(&txn("0")).contains("bad value"), "{version}");
+    }
+}

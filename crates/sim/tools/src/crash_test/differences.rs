@@ -46,7 +46,7 @@ pub const DIFFERENCES: &[Difference] = &[
         ..ETCD
     },
     Difference {
-        real: "New files and deletions are assumed durable without a directory sync (#22340).",
+        real: "New files and deletions are assumed durable without a directory sync (#22340). The newest patches sync a received or defragmented database's name.",
         simulated: "Directories are synced, and segments are deleted one by one.",
         marks: etcd::is_extra_directory_sync,
         ..ETCD

@@ -65,6 +65,7 @@ pub(crate) struct Operated<'a> {
     pub(crate) entries: Option<RangeInclusive<u64>>,
     /// The machine after the step.
     pub(crate) machine: &'a Machine,
+    pub(crate) settings: &'a Settings,
 }
 
 impl Operated<'_> {

@@ -1,8 +1,9 @@
 //! etcd's part of a crash test.
 
+use ::etcd::release::Rule;
 use ::etcd::server::ServerEvent as Event;
 use ::etcd::wal::{FRAME_HEADER_BYTES, RecordKind, SegmentName};
-use disk::{Operation, Purpose};
+use disk::{Operation, Purpose, Recorded};
 use etcd_datadir::DataDir;
 use files::report::Verdict;
 use phrase::{Phrase, Text, say, text};
@@ -182,15 +183,23 @@ fn follows(operated: &Operated<'_>, operation: Operation) -> bool {
     operated.previous.is_some_and(|previous| previous.operation == operation)
 }
 
-/// etcd syncs a directory only after it has renamed the WAL directory or a segment.
+/// etcd syncs a directory only after it has renamed the WAL directory or a segment, and in newer releases a database.
 pub(super) fn is_extra_directory_sync(operated: &Operated<'_>) -> bool {
     let path = operated.recorded.path.as_str();
     let is_upstream = if operated.is_booting() {
         LOG_DIR.strip_suffix("/wal") == Some(path) && follows(operated, Operation::SetLen)
     } else {
-        path == LOG_DIR && !follows(operated, Operation::Remove)
+        (path == LOG_DIR && !follows(operated, Operation::Remove)) || syncs_database_name(operated)
     };
     operated.recorded.purpose == Some(Purpose::Directory) && !is_upstream
+}
+
+/// Whether the operation follows the rename of a received or defragmented database, in a release that syncs then.
+fn syncs_database_name(operated: &Operated<'_>) -> bool {
+    let Some(Recorded { from: Some(from), path, .. }) = operated.previous else { return false };
+    let version = operated.settings.etcd().version;
+    (path.ends_with(".snap.db") && version.has(Rule::SYNCS_RECEIVED_NAME))
+        || (from.contains("/db.tmp") && version.has(Rule::SYNCS_DEFRAGMENTED_NAME))
 }
 
 /// etcd syncs no file that it only opens.

@@ -204,8 +204,9 @@ impl Survey {
             let ends_ns =
                 if is_sync { self.sync_ends.get_or_default(node).pop_front() } else { None };
             let (previous, next) = (operations[..at].last(), operations.get(at + 1));
-            let operated =
-                Operated { recorded, previous, next, entries, machine: self.world.machine(node) };
+            let machine = self.world.machine(node);
+            let settings = &self.world.spec().engine;
+            let operated = Operated { recorded, previous, next, entries, machine, settings };
             let words = (durability(&self.world).describe)(&operated);
             if previous.is_some_and(|previous| continues(previous, recorded))
                 && self.points.last().is_some_and(|last| last.words == words)

@@ -150,7 +150,7 @@ fn the_cluster_comes_first_and_has_bounds() {
         ("cluster etcd nodes=3 members=3..1", "empty range"),
         (
             "cluster etcd version=3.8.0",
-            "3.4.0 to 3.4.45, 3.5.0 to 3.5.33, 3.6.0 to 3.6.14 and 3.7.0 to 3.7.1 are known",
+            "3.4.0 to 3.4.45, 3.5.0 to 3.5.37, 3.6.0 to 3.6.18 and 3.7.0 to 3.7.5 are known",
         ),
         ("cluster etcd compact-hash-check-time=1s version=3.5.4", "has no compact hash check"),
     ] {

@@ -119,7 +119,7 @@ fn releases_in_a_range_are_chosen_by_the_seed_and_then_printed() {
         world.spec().engine.version().unwrap()
     };
     let all: BTreeSet<String> = (1..20).map(chosen).collect();
-    assert_eq!(Vec::from_iter(all), ["3.5.33", "3.6.14", "3.7.1"]);
+    assert_eq!(Vec::from_iter(all), ["3.5.37", "3.6.18", "3.7.5"]);
     for range in ["3.7..3.5", "3.3..3.5", "3.5..3.8", "3.5.1..3.6", ".."] {
         assert!(
             sim::scenario::Scenario::parse(&format!("cluster etcd version={range}")).is_err(),

@@ -20,7 +20,7 @@ pub struct Release(Version);
 /// The text is not a supported version.
 #[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 #[say(
-    "unknown version {text:?}: expected 3.4.0 to 3.4.45, 3.5.0 to 3.5.33, 3.6.0 to 3.6.14 or 3.7.0 to 3.7.1; newer \
+    "unknown version {text:?}: expected 3.4.0 to 3.4.45, 3.5.0 to 3.5.37, 3.6.0 to 3.6.18 or 3.7.0 to 3.7.5; newer \
      versions use the newest known rules"
 )]
 pub struct UnknownRelease {
@@ -57,6 +57,11 @@ impl Release {
     /// The first release of this minor version.
     pub(crate) fn first_patch(self) -> Release {
         Release::new(self.0.minor, 0)
+    }
+
+    /// The newest known release of this minor version.
+    pub(crate) fn last_patch(self) -> Release {
+        Release::newest(self.0.minor).unwrap_or(self)
     }
 
     /// The newest known release of the previous minor version, or `None` for 3.4.
@@ -190,8 +195,8 @@ mod tests {
             ("3.4.0", "3.4.0"),
             ("3.5.12", "3.5.12"),
             ("v3.6.4", "3.6.4"),
-            ("3.6", "3.6.14"),
-            ("v3.7", "3.7.1"),
+            ("3.6", "3.6.18"),
+            ("v3.7", "3.7.5"),
             ("3.6.20", "3.6.20"),
             ("3.8.1", "3.8.1"),
             ("3.8", "3.8.0"),
@@ -200,15 +205,15 @@ mod tests {
         }
         for text in ["3.3.1", "4.0.0", "3.4.+1", "3.4.", "", "v", "latest", "3.5.1.1"] {
             let error = text.parse::<Release>().unwrap_err().to_string();
-            assert!(error.contains("3.4.0 to 3.4.45, 3.5.0 to 3.5.33"), "{text}: {error}");
+            assert!(error.contains("3.4.0 to 3.4.45, 3.5.0 to 3.5.37"), "{text}: {error}");
         }
     }
 
     #[test]
     fn a_newer_release_follows_the_newest_rules_of_its_line() {
-        assert_eq!(release("3.6.14").judged_as(), None, "it is known");
-        assert_eq!(release("3.6.20").judged_as(), Some(release("3.6.14")));
-        assert_eq!(release("3.9.0").judged_as(), Some(release("3.7.1")), "of the last line");
+        assert_eq!(release("3.6.18").judged_as(), None, "it is known");
+        assert_eq!(release("3.6.20").judged_as(), Some(release("3.6.18")));
+        assert_eq!(release("3.9.0").judged_as(), Some(release("3.7.5")), "of the last line");
         assert!(release("3.9.0").has(Rule::STARTS_WITHOUT_SNAP_FILES), "as 3.7 does");
         assert!(release("3.4.99").has(Rule::KEEPS_TOMBSTONE), "as 3.4.45 does");
     }
@@ -216,10 +221,10 @@ mod tests {
     #[test]
     fn a_directory_is_given_to_its_own_line_or_the_next() {
         for (wrote, accepting) in [
-            ("3.4.23", &["3.4.45", "3.5.33"][..]),
-            ("3.5.12", &["3.5.33", "3.6.14"]),
-            ("3.6.4", &["3.6.14"]),
-            ("3.7.1", &["3.7.1"]),
+            ("3.4.23", &["3.4.45", "3.5.37"][..]),
+            ("3.5.12", &["3.5.37", "3.6.18"]),
+            ("3.6.4", &["3.6.18"]),
+            ("3.7.5", &["3.7.5"]),
         ] {
             let found: Vec<String> = release(wrote).accepting().map(|it| it.to_string()).collect();
             assert_eq!(found, accepting, "{wrote}");
@@ -234,7 +239,7 @@ mod tests {
         assert_eq!(release("3.6.0").record_limit(), RecordLimit::RestOfFileOrTorn, "as in 3.5.7");
         assert!(release("3.5.0").has(Rule::MEMBERS_IN_DATABASE), "tried, and taken back in 3.5.1");
         assert!(
-            !release("3.5.33").has(Rule::MEMBERS_IN_DATABASE)
+            !release("3.5.37").has(Rule::MEMBERS_IN_DATABASE)
                 && release("3.6.0").has(Rule::MEMBERS_IN_DATABASE)
         );
         assert!(release("3.4.23").is_below_cluster("3.5.0"), "an upgrade cannot be taken back");

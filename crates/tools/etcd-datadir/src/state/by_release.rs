@@ -40,6 +40,11 @@ impl ByRelease {
         self.release.is_some_and(|release| release.first_patch().has(rule))
     }
 
+    /// Whether some patch of the cluster's minor version has a rule.
+    pub(crate) fn any_has(&self, rule: Rule) -> bool {
+        self.release.is_some_and(|release| release.last_patch().has(rule))
+    }
+
     /// Whether the files did not show the outcome of a request that grants a permission.
     pub(crate) fn has_guessed_grant(&self) -> bool {
         !self.doubted.is_empty()

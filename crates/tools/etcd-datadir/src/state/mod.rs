@@ -16,6 +16,7 @@ mod by_release;
 pub(crate) mod compacted;
 pub(crate) mod divergence;
 mod doubted_grants;
+mod during_alarm;
 mod evidence;
 pub(crate) mod history;
 pub(crate) mod listing;
@@ -30,6 +31,7 @@ use phrase::{Phrase, Say, say};
 
 use self::assumed::Assumed;
 use self::by_release::ByRelease;
+use self::during_alarm::DuringAlarm;
 use self::replay::{Booting, Remaining, Witness};
 use self::users::{Checks, Passwords, Users};
 use crate::matching::two_histories::ChosenHistory;
@@ -70,6 +72,7 @@ pub struct State {
     by_release: ByRelease,
     /// The keys written by entries that only some releases deny.
     disputed: SharedSet<Bytes>,
+    during_alarm: DuringAlarm,
     assumed: Assumed,
 }
 
@@ -232,6 +235,7 @@ impl State {
             made: Vec::new(),
             booting: Booting::BEFORE_3_7,
             disputed: SharedSet::new(),
+            during_alarm: DuringAlarm::default(),
             assumed: Assumed::default(),
         }
     }
@@ -276,12 +280,21 @@ impl State {
         witness: Option<&Witness<'_>>,
         later: &mut Remaining<'_>,
     ) -> Result<(), ApplyError> {
-        let State { applier: log, passwords, booting, disputed, by_release, assumed, .. } = self;
+        let State {
+            applier: log,
+            passwords,
+            booting,
+            disputed,
+            during_alarm,
+            by_release,
+            assumed,
+            ..
+        } = self;
         let (users, request) = (&mut Users { log, passwords, by_release }, v3_request(entry));
-        if request
-            .as_ref()
-            .is_some_and(|request| users.by_release.rejects(users.log, request, later))
-        {
+        if request.as_ref().is_some_and(|request| {
+            during_alarm.denies(users, entry, request, *booting, witness.is_some())
+                || users.by_release.rejects(users.log, request, later)
+        }) {
             return replay::apply(users, entry, None, false);
         }
         let takes_effect = match witness {
@@ -335,6 +348,11 @@ impl State {
         self.by_release.has_guessed_grant()
     }
 
+    /// Whether the users or roles depend on a request that only some patch releases deny during an alarm.
+    pub(crate) fn has_guessed_users(&self) -> bool {
+        self.during_alarm.changes_users
+    }
+
     /// Warnings if keys or roles depend on the server's patch release, which the files do not show.
     pub fn permission_warnings(&self) -> impl Iterator<Item = Phrase> + use<> {
         let grant = self.has_guessed_grant().then(|| {
@@ -352,7 +370,7 @@ impl State {
                 named(&self.disputed.iter().collect::<Vec<_>>())
             )
         });
-        denied.into_iter().chain(grant)
+        denied.into_iter().chain(self.during_alarm.warning()).chain(grant)
     }
 
     /// The first error from reading the backend. A file that is read on demand may change or become unreadable, and

@@ -2,9 +2,10 @@
 //!
 //! The WAL does not always show this. The server that responds to the client rejects a transaction that reads an
 //! unavailable revision or exceeds the user's permissions. A server that only applies the entry skips the reads, and so
-//! may not reject it (etcd issue 18667, fixed in 3.7). Permissions are not checked while an alarm is active, and newer releases check
-//! more permissions in a transaction and block nested puts during a NOSPACE alarm. If a database has applied the same entries, it serves as a witness: its revisions
-//! show the outcome. They also outrank our permission checks; see [`evidence`].
+//! may not reject it (etcd issue 18667, fixed in 3.7). Newer releases check more permissions in a transaction, check them
+//! during an alarm (see [`super::during_alarm`]), and block nested puts during a NOSPACE alarm. If a database has applied
+//! the same entries, it serves as a witness: its revisions show the outcome. They also outrank our permission checks;
+//! see [`evidence`].
 
 use std::collections::VecDeque;
 
@@ -61,12 +62,18 @@ pub(crate) struct Booting {
     pub(crate) checks_reads: bool,
     /// Whether a NOSPACE alarm blocks the puts in nested transactions.
     counts_nested_puts: bool,
+    /// Whether it checks permissions during an alarm, or `None` if the patch release is unknown.
+    pub(super) checks_during_alarm: Option<bool>,
 }
 
 impl Booting {
     /// The checks of 3.4 to 3.6, if the patch release is unknown.
-    pub(crate) const BEFORE_3_7: Booting =
-        Booting { checks: Checks::All, checks_reads: false, counts_nested_puts: false };
+    pub(crate) const BEFORE_3_7: Booting = Booting {
+        checks: Checks::All,
+        checks_reads: false,
+        counts_nested_puts: false,
+        checks_during_alarm: None,
+    };
 
     /// The checks of `release`. Unless `is_patch_known`, entries that any of its patches denies are skipped.
     pub(crate) fn of(release: Release, is_patch_known: bool) -> Booting {
@@ -75,6 +82,7 @@ impl Booting {
             checks,
             checks_reads: release.has(Rule::CHECKS_TXN_READS),
             counts_nested_puts: release.has(Rule::COUNTS_NESTED_PUTS),
+            checks_during_alarm: is_patch_known.then(|| release.has(Rule::CHECKS_DURING_ALARM)),
         }
     }
 
@@ -155,7 +163,8 @@ fn when_awaited(users: &mut Users<'_>, entry: &raft::Entry) -> (bool, bool) {
     // Servers that started while an alarm was active still check permissions.
     let is_certain =
         (by_users && by_store) || !Booting::BEFORE_3_7.with(Checks::Outer).applies(users, entry);
-    ((by_users || users.log.passes_users()) && by_store, is_certain)
+    let passes = users.log.passes_users() && !users.by_release.any_has(Rule::CHECKS_DURING_ALARM);
+    ((by_users || passes) && by_store, is_certain)
 }
 
 /// Applies a later entry. If its outcome is uncertain too, its own row decides.
@@ -357,19 +366,6 @@ mod tests {
     }
 
     #[test]
-    fn alarm_does_not_suspend_permissions_since_3_6() {
-        for (version, revision) in [("3.5.0", 3), ("3.6.0", 2)] {
-            let delete = rpc::DeleteRangeRequest { key: "a".into(), ..Default::default() };
-            let (delete_range, put_by_bob) = (Some(delete), put("bob", ""));
-            let delete = InternalRaftRequest { delete_range, put: None, ..put_by_bob };
-            let mut log = users();
-            log.extend([cluster_version(version), enable(), put("root", "a")]);
-            log.extend([raise(rpc::AlarmType::Nospace), delete]);
-            assert_eq!(replayed(log).store().revision(), revision, "{version}");
-        }
-    }
-
-    #[test]
     fn grant_of_an_empty_key_follows_the_cluster_version_and_later_auth_revisions() {
         // Without the grant, the auth revision is 6 when bob writes.
         let cases = [
@@ -489,6 +485,78 @@ mod tests {
             granted += usize::from(role.key_permission.iter().any(|it| it.key.is_empty()));
         }
         assert!((30..90).contains(&granted), "{granted} servers granted an empty key");
+    }
+
+    /// A log of a cluster of `version`, in which `bob`, who has no permission, makes a request during an alarm.
+    fn during_alarm(version: &str, request: InternalRaftRequest) -> Vec<raft::Entry> {
+        let mut log = vec![cluster_version(version)];
+        log.extend(users());
+        log.extend([enable(), put("root", "secret"), raise(rpc::AlarmType::Nospace)]);
+        log.push(InternalRaftRequest { header: put("bob", "").header, ..request });
+        entries(log)
+    }
+
+    fn delete_secret() -> InternalRaftRequest {
+        let delete = rpc::DeleteRangeRequest { key: "secret".into(), ..Default::default() };
+        InternalRaftRequest { delete_range: Some(delete), ..Default::default() }
+    }
+
+    #[test]
+    fn delete_without_permission_during_an_alarm_follows_the_release_or_the_database() {
+        let empty = || Store::restore(FileBackend::default(), Rules::CURRENT).unwrap();
+        for request in [delete_secret(), {
+            let delete = delete_secret().delete_range.map(Request::RequestDeleteRange);
+            let success = vec![RequestOp { request: delete }];
+            let txn = Some(rpc::TxnRequest { success, ..Default::default() });
+            InternalRaftRequest { txn, ..Default::default() }
+        }] {
+            let log = during_alarm("3.5.0", request);
+            for (release, revision) in [("3.5.35", 3), ("3.5.36", 2), ("3.6.0", 2)] {
+                let booting = Booting::of(release.parse().unwrap(), true);
+                let state = State::booted(empty(), &log, booting).unwrap();
+                assert_eq!(state.store().revision(), revision, "{release}");
+                let witness = |key: &[u8]| state.store().backend().get(Bucket::Key, key);
+                let again = State::witnessed(empty(), log.iter().cloned(), &witness).unwrap();
+                assert_eq!(again.store().revision(), revision, "the database of {release}");
+            }
+        }
+    }
+
+    #[test]
+    fn delete_during_an_alarm_is_skipped_and_disputed_if_the_patch_decides() {
+        for (version, revision, is_disputed) in
+            [("3.4.0", 3, false), ("3.5.0", 2, true), ("3.6.0", 2, false)]
+        {
+            let empty = Store::restore(FileBackend::default(), Rules::CURRENT).unwrap();
+            let state = State::uncompacted(empty, &during_alarm(version, delete_secret())).unwrap();
+            assert_eq!(state.store().revision(), revision, "{version}");
+            let names_key = state.permission_warnings().any(|warning| warning.contains("secret"));
+            assert_eq!(names_key, is_disputed, "{version}");
+        }
+    }
+
+    #[test]
+    fn role_is_not_granted_during_an_alarm_if_the_patch_decides() {
+        let grant = rpc::AuthUserGrantRoleRequest { user: "bob".into(), role: "root".into() };
+        let grant = InternalRaftRequest { auth_user_grant_role: Some(grant), ..Default::default() };
+        let log = during_alarm("3.5.0", grant);
+        let empty = || Store::restore(FileBackend::default(), Rules::CURRENT).unwrap();
+        let is_root = |state: &State| {
+            let bob = put("bob", "").header.unwrap();
+            AuthStore(&mut state.applier().clone()).check_admin(&bob).is_ok()
+        };
+        let unknown = State::uncompacted(empty(), &log).unwrap();
+        assert!(!is_root(&unknown));
+        assert_eq!(unknown.permission_warnings().count(), 1);
+        let booting = Booting::of("3.5.35".parse().unwrap(), true);
+        assert!(is_root(&State::booted(empty(), &log, booting).unwrap()));
+    }
+
+    #[test]
+    fn put_that_the_alarm_blocks_is_not_disputed() {
+        let empty = Store::restore(FileBackend::default(), Rules::CURRENT).unwrap();
+        let state = State::uncompacted(empty, &during_alarm("3.5.0", put("bob", "a"))).unwrap();
+        assert_eq!(state.permission_warnings().count(), 0);
     }
 
     #[test]

@@ -54,8 +54,14 @@ pub(super) fn check(
     // If all revisions were written in one term, the WAL was never truncated.
     let is_never_cut = made.term_of(i64::MAX).1 <= 1;
     let is_settled = |bucket: Bucket| !later.iter().any(|entry| changes(entry, bucket));
-    let is_guessed =
-        |bucket| made.has_guessed_grant() && matches!(bucket, Bucket::Auth | Bucket::AuthRoles);
+    let is_guessed = |bucket| {
+        let is_of_roles = matches!(bucket, Bucket::Auth | Bucket::AuthRoles);
+        (made.has_guessed_grant() && is_of_roles)
+            || (made.has_guessed_users() && (is_of_roles || bucket == Bucket::AuthUsers))
+    };
+    not_checked.extend(made.has_guessed_users().then(|| {
+        say!("the users and roles: the WAL changes them during an alarm, which only some releases allow")
+    }));
     not_checked
         .extend(made.has_guessed_grant().then(|| {
             say!("the roles: the WAL grants a permission that only some releases accept")

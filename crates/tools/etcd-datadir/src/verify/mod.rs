@@ -200,6 +200,7 @@ fn findings(directory: &DataDir, release: Release) -> (Verification, boot::Boot,
     found.warnings.extend(two_histories::doubt(directory));
     found.warnings.extend(boot.state.as_ref().into_iter().flat_map(State::permission_warnings));
     found.warnings.extend(learner_warning(&boot));
+    found.warnings.extend(forced_start_warning(&boot, release));
     if let Some(exit) = boot.died.as_ref().filter(|exit| exit.cause.is_none()) {
         name_death(exit, &mut found.damage);
     }
@@ -215,6 +216,20 @@ fn learner_warning(boot: &boot::Boot) -> Option<Phrase> {
          `quorarium export` to make it the only voter of a new directory"
     );
     boot.quorum.filter(|quorum| quorum.is_learner).map(|_| message.into())
+}
+
+/// Warns that `--force-new-cluster` can destroy a WAL that ends before the database. The files do not show the patch
+/// release, so the warning names the releases.
+fn forced_start_warning(boot: &boot::Boot, release: Release) -> Option<Phrase> {
+    let (applied, _) = boot.backend.as_ref()?;
+    let last = boot.read.as_ref()?.entries.last().map_or(boot.snapshot.index, |entry| entry.index);
+    let message = text!(
+        "the database is ahead of the WAL, so do not start etcd with --force-new-cluster. 3.5.22 to 3.5.35, 3.6.1 to \
+         3.6.16 and 3.7.0 to 3.7.3 can panic and leave an unreadable WAL, and later releases refuse to start. Run \
+         `quorarium repair` first"
+    );
+    let raises_commit = release.last_patch().has(Rule::FORCED_CLUSTER_KEEPS_APPLIED);
+    (*applied > last && raises_commit).then(|| message.into())
 }
 
 /// Warns about a WAL that is in a separate directory or belongs to an earlier store.

@@ -101,7 +101,7 @@ fn a_directory_of_3_7_is_healthy_and_too_new_for_older_servers() {
         let found = verify(&directory, release);
         assert_eq!(found.verdict, Verdict::Refuses, "{release}");
         assert!(found.reason.contains(words), "{release}: {}", found.reason);
-        assert!(found.damage.is_empty() && remedy(&found).contains("3.7.1"), "{found:#?}");
+        assert!(found.damage.is_empty() && remedy(&found).contains("3.7.5"), "{found:#?}");
     }
     assert_eq!(
         verify(&directory, "3.4.23").verdict,
@@ -117,7 +117,7 @@ fn a_newer_release_is_judged_by_the_newest_rules_and_that_is_said() {
     let found = verify(&lone_since_36("3.7.0").directory(), "3.9.2");
     assert_eq!((found.verdict, &*found.release), (Verdict::Boots, "3.9.2"));
     assert!(
-        found.not_checked.last().unwrap().ends_with("the rules of 3.7.1 were used"),
+        found.not_checked.last().unwrap().ends_with("the rules of 3.7.5 were used"),
         "{found:?}"
     );
 }
@@ -164,7 +164,7 @@ fn a_record_of_10_mib_is_no_damage_and_a_limit_of_older_releases() {
     let found = verify(&directory, "3.5.4");
     assert_eq!(found.verdict, Verdict::Refuses);
     assert!(found.reason.contains("max entry size limit exceeded") && found.damage.is_empty());
-    assert!(remedy(&found).contains("3.5.33"), "another release starts: {found:?}");
+    assert!(remedy(&found).contains("3.5.37"), "another release starts: {found:?}");
 }
 
 #[test]
@@ -177,7 +177,33 @@ fn v2_requests_stop_3_6_and_3_7() {
     assert_eq!(verify(&made.directory(), "3.5.12").verdict, Verdict::Boots);
     let found = verify(&made.directory(), "3.7.1");
     assert!(found.reason.contains("unmarshal should never fail"), "{found:?}");
-    assert!(remedy(&found).contains("start etcd 3.5.33 with --enable-v2"), "{found:?}");
+    assert!(remedy(&found).contains("start etcd 3.5.37 with --enable-v2"), "{found:?}");
+}
+
+#[test]
+fn from_3_7_4_only_v2_entries_for_keys_stop_a_start() {
+    let mut made = lone();
+    assert_eq!(verify(&made.directory(), "3.7.3").verdict, Verdict::Refuses);
+    for release in ["3.7.4", "3.7.5", "3.7"] {
+        let found = verify(&made.directory(), release);
+        assert!(found.is_clean() && found.not_checked.is_empty(), "{found:?}");
+    }
+    made.api_2("/1/some/key", "value");
+    let found = verify(&made.directory(), "3.7.5");
+    assert_eq!(&*found.reason, "panic: unexpected non-metadata legacy v2 request");
+}
+
+#[test]
+fn database_ahead_of_the_wal_has_a_warning_against_a_forced_start() {
+    let warns = |made: &HandmadeDirectory, release| {
+        verify(&made.directory(), release).warnings.concat().contains("--force-new-cluster")
+    };
+    let mut made = lone();
+    assert!(!warns(&made, "3.5.30"));
+    made.applied = Some(made.last() + 1);
+    // The files do not show the patch release, so `verify` without `--as` warns too.
+    assert!(made.directory().verify(None).warnings.concat().contains("--force-new-cluster"));
+    assert!(warns(&made, "3.5.30") && warns(&made, "3.6.18"));
 }
 
 #[test]
@@ -187,7 +213,7 @@ fn v2_entries_of_a_3_5_start_stop_3_7_until_a_snapshot_or_a_repair() {
     for release in ["3.7.0", "3.7.1"] {
         let found = verify(&directory, release);
         assert_eq!((found.verdict, &found.damage[..]), (Verdict::Refuses, &[][..]), "{found:?}");
-        assert!(remedy(&found).contains("3.6.14 with --snapshot-count=1"), "{found:?}");
+        assert!(remedy(&found).contains("3.6.18 with --snapshot-count=1"), "{found:?}");
     }
     let repaired = directory.repair("3.7.1".parse().ok(), 0, Vec::new()).unwrap();
     assert!(verify(&DataDir::from_files(repaired.files).unwrap(), "3.7.1").is_clean());

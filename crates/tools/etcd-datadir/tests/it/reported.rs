@@ -121,7 +121,7 @@ fn keys_of_api_2_are_to_be_removed_before_3_6() {
     let found = verify(&directory, "3.6.5");
     assert_eq!(found.verdict, Verdict::Refuses);
     assert!(cause(&found).starts_with("found v2 keys (/app)"), "{found:#?}");
-    for words in ["3.5.33 with --enable-v2 --snapshot-count=1", "etcdctl rm --recursive KEY`"] {
+    for words in ["3.5.37 with --enable-v2 --snapshot-count=1", "etcdctl rm --recursive KEY`"] {
         assert!(remedy(&found).contains(words), "{words}: {found:#?}");
     }
     let found = directory.verify(None);
@@ -182,7 +182,7 @@ fn a_removal_after_the_snapshot_stops_3_5_0_alone() {
     assert_eq!(found.verdict, Verdict::Refuses);
     assert_eq!(found.reason, "panic: unexpected removal of unknown remote peer");
     assert_eq!(found.damage, [], "the directory is healthy");
-    assert_eq!(remedy(&found), "start it with etcd 3.5.33, which accepts the directory");
+    assert_eq!(remedy(&found), "start it with etcd 3.5.37, which accepts the directory");
     for other in ["3.5.1", "3.6.5"] {
         assert_eq!(verify(&directory, other).verdict, Verdict::Boots, "{other}");
     }
@@ -192,9 +192,9 @@ fn a_removal_after_the_snapshot_stops_3_5_0_alone() {
 fn a_release_that_is_too_old_or_skips_one_is_reported() {
     let Some(directory) = reported("snapshots-deleted-advice-is-37") else { return };
     let found = verify(&directory, "3.4.23");
-    assert!(remedy(&found).ends_with("repair without --as, then start etcd 3.5.33"), "{found:#?}");
+    assert!(remedy(&found).ends_with("repair without --as, then start etcd 3.5.37"), "{found:#?}");
     assert!(!remedy(&verify(&directory, "3.5.30")).contains("--as"));
-    assert!(verify(&repaired(&directory).1, "3.5.33").is_clean(), "the advice can be followed");
+    assert!(verify(&repaired(&directory).1, "3.5.37").is_clean(), "the advice can be followed");
     assert!(verify(&directory, "3.7.1").warnings.concat().contains("3.7.1 skips 3.6"));
     let warnings = verify(&directory, "3.6.5").warnings;
     assert!(matches!(&warnings[..], [only] if only.contains("--max-wals")), "{warnings:?}");

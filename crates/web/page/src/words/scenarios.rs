@@ -146,9 +146,9 @@ pub(super) static RAFT_SETTINGS: [Setting; 9] = [
         says: text!("Releases differ in what they do after a fault."),
         real: None,
         options: &[
-            (Text::of("3.6.14"), "3.6.14"),
-            (Text::of("3.7.1"), "3.7.1"),
-            (Text::of("3.5.33"), "3.5.33"),
+            (Text::of("3.6.18"), "3.6.18"),
+            (Text::of("3.7.5"), "3.7.5"),
+            (Text::of("3.5.37"), "3.5.37"),
             (Text::of("3.4.45"), "3.4.45"),
             (Text::of("3.4.34"), "3.4.34"),
             (Text::of("3.4.23"), "3.4.23"),

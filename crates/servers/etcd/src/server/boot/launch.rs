@@ -13,6 +13,7 @@ use crate::mvcc::{DiskBackend, Store};
 use crate::proto::etcdserverpb::Metadata;
 use crate::server::ElectionTimeouts;
 use crate::server::decision::RaftDecision;
+use crate::server::new_cluster;
 use crate::server::running::{Node, Running};
 use crate::server::{BootStep, Effects, Fatal, Replayed, ServerConfig, ServerEvent};
 use crate::wal::Wal;
@@ -68,6 +69,9 @@ pub(super) fn restart(
         return start(config, seed, now_ns, wal, store, effects);
     }
     let ids = ids(&replay)?;
+    if config.forces_new_cluster {
+        new_cluster::check_gap(ids.node_id, id.index, &replay)?;
+    }
     let mut storage = MemoryStorage::new();
     if !snapshot.is_empty() {
         storage.apply_snapshot(snapshot).map_err(raft::Error::from)?;

@@ -25,11 +25,10 @@ use std::sync::Arc;
 
 use disk::{Disk, DiskError, Ticket};
 use prost::Message as _;
-use raft::ConfState;
 
 use self::launch::{restart, start};
 use super::install::{cluster_of, received_database, restore};
-use super::new_cluster::leave_others;
+use super::new_cluster::Forced;
 use super::running::{Running, save_failed};
 use super::snapshot::mark_of;
 use super::{BootStep, Effects, Fatal, ServerConfig, ServerEvent};
@@ -37,7 +36,6 @@ use crate::membership::Cluster;
 use crate::mvcc::backend::{BackendError, Opened, Opening};
 use crate::mvcc::{DiskBackend, Store};
 use crate::proto::etcdserverpb::Metadata;
-use crate::release::Rule;
 use crate::snap;
 use crate::wal::{self, Replay, SegmentName, SnapshotMark, Wal, WalError, WalOptions};
 
@@ -228,23 +226,10 @@ fn open(
     };
     let store = restore(config, backend.clone())?;
     if config.forces_new_cluster {
-        if config.version.has(Rule::FORCED_CLUSTER_KEEPS_APPLIED) {
-            let last = replay.entries.last().map_or(0, |entry| entry.index);
-            replay.hard_state.commit =
-                replay.hard_state.commit.max(store.consistent_index().min(last));
-        }
-        let own = ids(&replay)?.node_id;
-        let ConfState { voters, learners, .. } = &snapshot.metadata.conf_state;
-        let learners =
-            learners.iter().filter(|_| config.version.has(Rule::FORCED_CLUSTER_DROPS_LEARNERS));
-        leave_others(
-            own,
-            voters.iter().chain(learners).copied().collect(),
-            &mut replay,
-            &mut wal,
-            disk,
-        )
-        .map_err(|error| save_failed(&error))?;
+        let own_id = ids(&replay)?.node_id;
+        let forced = Forced { own_id, version: config.version, snapshot: &snapshot.metadata };
+        forced.keep_applied(store.consistent_index(), &mut replay)?;
+        forced.leave_others(&mut replay, &mut wal, disk).map_err(|error| save_failed(&error))?;
     }
     check_consistent_index(config, &store, snapshot.metadata.index)?;
     Ok(Ok(Recovered { snapshot, cluster, store, wal, replay }))

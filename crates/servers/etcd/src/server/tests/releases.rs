@@ -5,6 +5,7 @@ use crate::mvcc::{Backend as _, Bucket};
 use crate::request::{
     AlarmAction, AlarmChange, AlarmKind, MemberAdd, MemberUpdate, Reply, Request, RequestError,
 };
+use crate::wal::SegmentName;
 
 fn cluster(size: usize, version: &str) -> (Lab, usize) {
     let mut lab = Lab::with(size, |config| {
@@ -89,5 +90,89 @@ fn from_3_6_clearing_one_alarm_leaves_the_other_in_force() {
             lab.call(0, Request::Alarm(AlarmChange { action, member_id: 7, alarm })).unwrap();
         }
         assert_eq!(lab.put(0, "a", "1").err(), error, "{version}");
+    }
+}
+
+/// Stops every member, and takes n1's WAL back to before four puts that its database has. Returns n1's WAL.
+fn rewind_wal(lab: &mut Lab) -> (String, Vec<u8>) {
+    let path =
+        format!("{}/{}", lab.configs[0].wal_dir(), SegmentName { sequence: 0, first_index: 0 });
+    let earlier = contents(lab, &path);
+    for key in ["a", "b", "c", "d"] {
+        lab.put(0, key, "1").unwrap();
+    }
+    lab.ticks(3);
+    for node in 0..lab.machines.len() {
+        lab.power_cut(node, true);
+    }
+    let disk = &mut lab.machines[0].disk;
+    let file = disk.open(&path).unwrap();
+    disk.set_len(file, 0).unwrap();
+    disk.write(file, 0, &earlier).unwrap();
+    (path, earlier)
+}
+
+fn contents(lab: &Lab, path: &str) -> Vec<u8> {
+    let disk = &lab.machines[0].disk;
+    let file = disk.open(path).unwrap();
+    disk.read_range(file, 0..disk.data_end(file)).unwrap()
+}
+
+/// A cluster that takes no snapshot.
+fn young_cluster(size: usize, version: &str) -> Lab {
+    let mut lab = Lab::with(size, |config| config.version = version.parse().unwrap());
+    lab.elect();
+    lab.ticks(10);
+    lab
+}
+
+/// Starts n1, and returns its exit message if it exits.
+fn start(lab: &mut Lab, is_forced: bool) -> Option<String> {
+    lab.kill(0);
+    lab.configs[0].forces_new_cluster = is_forced;
+    lab.boot(0);
+    lab.ticks(30);
+    lab.machines[0].died_of.take().map(|exit| exit.reason)
+}
+
+#[test]
+fn forced_start_destroys_a_wal_that_is_behind_the_database() {
+    for version in ["3.5.22", "3.5.35", "3.6.1", "3.6.16", "3.7.0", "3.7.3"] {
+        let mut lab = young_cluster(3, version);
+        let last = lab.view(0).store().unwrap().consistent_index();
+        rewind_wal(&mut lab);
+        let exit = start(&mut lab, true).expect(version);
+        // Two removals follow the four puts, but raft counts them from the end of the WAL.
+        let (id, commit) = (lab.configs[0].id, last + 6);
+        let expected = format!("{id:x} state.commit {commit} is out of range [0, {}]", last + 2);
+        assert_eq!(exit, expected, "{version}");
+        let exit = start(&mut lab, false).expect(version);
+        assert!(exit.starts_with("failed to read WAL, cannot be repaired"), "{version}: {exit}");
+    }
+}
+
+#[test]
+fn forced_start_refuses_a_wal_that_is_behind_the_database_since_the_fix() {
+    for (version, size) in [("3.5.36", 3), ("3.6.17", 3), ("3.7.4", 3), ("3.6.17", 1)] {
+        let mut lab = young_cluster(size, version);
+        let last = lab.view(0).store().unwrap().consistent_index();
+        let (path, wal) = rewind_wal(&mut lab);
+        let expected = format!(
+            "discovery failed: adjusted commit index {} exceeds the last WAL entry index {last}",
+            last + 4
+        );
+        assert_eq!(start(&mut lab, true), Some(expected), "{version}");
+        assert!(contents(&lab, &path).starts_with(&wal), "{version}");
+        assert_eq!(start(&mut lab, false), None, "{version}");
+    }
+}
+
+#[test]
+fn forced_start_writes_no_gap_without_removals_or_before_3_5_22() {
+    for (version, size) in [("3.5.30", 1), ("3.5.21", 3), ("3.4.34", 3)] {
+        let mut lab = young_cluster(size, version);
+        rewind_wal(&mut lab);
+        assert_eq!(start(&mut lab, true), None, "{version}");
+        assert_eq!(start(&mut lab, false), None, "{version}");
     }
 }

@@ -211,9 +211,9 @@ impl Model {
             effect.is_denied || self.is_blocked(&request) || !self.carry_out(*request, &mut effect);
         (effect.modified, effect.revision) = (self.revision > effect.revision, self.revision);
         let has_users = self.has_auth && self.users_at(self.index).is_enabled;
-        let conditions = [!self.corrupt.is_empty(), !self.full.is_empty(), has_users];
-        if conditions.iter().filter(|holds| **holds).count() > 1
-            && !self.version.has(Rule::COMBINES_ALARMS)
+        let alarms = usize::from(!self.corrupt.is_empty()) + usize::from(!self.full.is_empty());
+        if (alarms > 1 && !self.version.has(Rule::COMBINES_ALARMS))
+            || (alarms > 0 && has_users && !self.version.has(Rule::CHECKS_DURING_ALARM))
         {
             self.lost = Some(text!(
                 "an alarm was active together with another kind of alarm or with authentication"

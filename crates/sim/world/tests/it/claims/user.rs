@@ -67,7 +67,7 @@ fn cluster(random: &mut ChaCha8Rng, seed: u64) -> String {
     let with = |nodes, setting| format!("{} {setting}\n", zookeeper(nodes).trim());
     let clusters = [
         etcd(3),
-        etcd(3).replace("3.6.14", "3.4.23"),
+        etcd(3).replace("3.6.18", "3.4.23"),
         etcd(1),
         etcd(5),
         etcd(3)

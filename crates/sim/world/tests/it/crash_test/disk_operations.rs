@@ -47,6 +47,33 @@ fn snapshot_from_the_leader_is_saved_in_the_same_order_for_every_seed() {
     }
 }
 
+/// Whether each directory fsync that directly follows the rename of a database is marked.
+fn marks_after_rename(rows: &str) -> Vec<bool> {
+    let rows: Vec<&str> = rows.split("; ").collect();
+    let renames = |row: &str| row.starts_with("rename") && row.ends_with("db");
+    let pairs =
+        rows.array_windows().filter(|[one, next]| renames(one) && next.contains("directory"));
+    pairs.map(|[_, sync]| sync.ends_with('*')).collect()
+}
+
+#[test]
+fn directory_sync_after_a_defragmentation_is_real_from_3_6_18() {
+    for (version, is_marked) in [("3.6.17", true), ("3.6.18", false)] {
+        let text = scenario(&format!("etcd nodes=1 version={version}"), "3s on n1 defrag");
+        let rows = rows(&text, 1);
+        assert_eq!(marks_after_rename(&rows), [is_marked], "{version}: {rows}");
+    }
+}
+
+#[test]
+fn directory_sync_after_a_received_snapshot_is_real_from_3_5_35() {
+    for (version, is_marked) in [("3.5.34", true), ("3.5.35", false)] {
+        let cluster = format!("etcd version={version} snapshot-count=10 catch-up=2");
+        let rows = rows(&scenario(&cluster, "3s crash n3; 6s load put count=30; 9s restart n3"), 3);
+        assert_eq!(marks_after_rename(&rows)[0], is_marked, "{version}: {rows}");
+    }
+}
+
 #[test]
 fn segment_is_cut_by_the_save_after_the_one_that_fills_it() {
     let rows = rows(&scenario("etcd segment=4KiB", "3s load put value=4KiB count=1"), 1);

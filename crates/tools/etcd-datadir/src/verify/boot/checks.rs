@@ -108,9 +108,16 @@ pub(super) fn check_entry(
     if !release.has(Rule::CLUSTER_REQUESTS) && entry.index > applied && sets_cluster(entry) {
         return Err(FatalExit::new("panic: not implemented").because(Cause::NewerRequest));
     }
-    if release.has(Rule::PANICS_ON_V2_ENTRIES) && v2_request(entry).is_some() {
-        let message =
-            "panic: unmarshal should never fail (proto: cannot parse invalid wire-format data)";
+    if release.has(Rule::PANICS_ON_V2_ENTRIES)
+        && let Some(request) = v2_request(entry)
+    {
+        let message = match (release.has(Rule::DROPS_V2_METADATA), is_metadata(&request)) {
+            (true, true) => return Ok(()),
+            (true, false) => "panic: unexpected non-metadata legacy v2 request",
+            (false, _) => {
+                "panic: unmarshal should never fail (proto: cannot parse invalid wire-format data)"
+            }
+        };
         return Err(FatalExit::new(message).because(Cause::V2Entry));
     }
     let is_of_cluster = |request: &etcdserverpb::Request| request.path.starts_with(b"/0/");
@@ -121,4 +128,12 @@ pub(super) fn check_entry(
         return Err(FatalExit::new(message).because(Cause::Api2));
     }
     Ok(())
+}
+
+/// Whether etcd takes a v2 request for a member's attributes or the cluster version. It looks only at parts of the
+/// path. Source: 3.7.4, `server/internal/legacyv2`.
+fn is_metadata(request: &etcdserverpb::Request) -> bool {
+    let path = String::from_utf8_lossy(&request.path);
+    let ending = if path.contains("/members/") { "/attributes" } else { "/version" };
+    request.method == "PUT" && path.ends_with(ending)
 }

@@ -177,7 +177,7 @@ mod tests {
     #[test]
     fn real_defaults_are_those_of_the_chosen_release_and_keep_the_other_choices() {
         let small = choose(&Chosen::first(0), "auto-compaction", "1h");
-        for (version, snapshot_count) in [("3.6.14", 10_000), ("3.5.33", 100_000)] {
+        for (version, snapshot_count) in [("3.6.18", 10_000), ("3.5.37", 100_000)] {
             let real = cluster(&choose(&small.with(SCALE, "real"), "version", version));
             let line = format!("cluster etcd version={version} auto-compaction=1h");
             let default = Scenario::parse(&line).expect("a cluster").cluster;
