@@ -159,7 +159,7 @@ async function revalidatesDocument(first, site, context) {
   const address = `${site.address}#figure-8`;
   await Visitor.arrive(context, address);
   await site.deploy("bbb");
-  // A reload would revalidate by itself.
+  // A reload always revalidates, so this opens a new tab.
   same(await buildsOf(await Visitor.arrive(context, address)), ["bbb"], "the build just after a deployment");
 }
 
