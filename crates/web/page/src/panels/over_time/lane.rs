@@ -75,9 +75,7 @@ pub(super) fn LaneRow(props: &Props) -> Html {
                     <small>{ small }</small>
                 </p>
                 if let Some(note) = note {
-                    <small title={words::lane_hint(lane).map(Text::spoken)}>
-                        { note.html() }
-                    </small>
+                    <small title={words::lane_hint(lane).map(Text::spoken)}>{ note.html() }</small>
                 }
                 if !settings.is_empty() {
                     <button
