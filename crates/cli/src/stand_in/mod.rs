@@ -34,7 +34,7 @@ use etcd::release::Version;
 use sim::scenario::Scenario;
 
 use crate::output::{self, print_raw};
-use data_dir::{HostDirectory, Keeper, Limits};
+use data_dir::{Fsync, HostDirectory, Keeper, Limits};
 use flags::{FlagError, Flags};
 use log::{Level, Log};
 use variables::Variables;
@@ -137,7 +137,9 @@ fn serve(flags: Flags) -> Result<(), FlagError> {
     }
     cluster::set_release(&mut scenario, release.version)?;
     cluster::apply_flags(&mut scenario, flags)?;
-    let keeper = directory.keeper(scenario.cluster.nodes, Limits::of(flags), Arc::clone(&log));
+    let fsync = if flags.is_true("unsafe-no-fsync") { Fsync::Off } else { Fsync::On };
+    let keeper =
+        directory.keeper(scenario.cluster.nodes, Limits::of(flags), fsync, Arc::clone(&log));
     let (keeper, disk) = (Arc::new(Mutex::new(keeper)), stored.map(|stored| stored.disk));
     let mut options = options(flags, &variables, scenario, disk, Arc::clone(&keeper))?;
     if is_new {

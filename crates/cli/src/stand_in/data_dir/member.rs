@@ -70,7 +70,7 @@ impl Member {
         if root.is_file() {
             return Err(io::ErrorKind::NotADirectory.into());
         }
-        write_out::folder(root)?;
+        create_root(root)?;
         let root_lock = cfg!(unix).then(|| File::open(root)).transpose()?;
         root_lock.as_ref().map(|file| check_lock(file.try_lock(), root)).transpose()?;
         let owner = Owner::of(root)?;
@@ -225,6 +225,14 @@ impl Drop for NewFolders {
             let _ = fs::remove_dir(folder);
         }
     }
+}
+
+/// Creates the data directory and its missing parents, and syncs their names.
+fn create_root(root: &Path) -> io::Result<()> {
+    let root = std::path::absolute(root)?;
+    let missing = root.ancestors().take_while(|folder| !folder.exists()).count();
+    write_out::folder(&root)?;
+    root.ancestors().skip(1).take(missing).try_for_each(sync_folder)
 }
 
 /// Fails for a dangling link, whose target may be on a disk that is not mounted.

@@ -43,6 +43,7 @@ use broken::Broken;
 use member::{Member, Role};
 pub(super) use owner::Owner;
 pub(super) use purge::Limits;
+pub(super) use tail::Fsync;
 use tail::Tail;
 
 /// A data directory that no other server uses.
@@ -112,9 +113,9 @@ impl HostDirectory {
     }
 
     /// Prepares to write the data of a cluster of `nodes` servers.
-    pub(super) fn keeper(self, nodes: u32, limits: Limits, log: Arc<Log>) -> Keeper {
+    pub(super) fn keeper(self, nodes: u32, limits: Limits, fsync: Fsync, log: Arc<Log>) -> Keeper {
         let limits = if nodes == 1 { limits } else { Limits::default() };
-        Keeper { directory: self, nodes, limits, log, tail: None }
+        Keeper { directory: self, nodes, limits, fsync, log, tail: None }
     }
 }
 
@@ -123,6 +124,7 @@ pub(super) struct Keeper {
     directory: HostDirectory,
     nodes: u32,
     limits: Limits,
+    fsync: Fsync,
     log: Arc<Log>,
     /// `None` unless the last write has succeeded.
     tail: Option<Tail>,
@@ -171,9 +173,13 @@ impl DataKeeper for Keeper {
         let HostDirectory { path, member, .. } = &self.directory;
         let open = self.tail.take().and_then(|tail| Some((member.file(&tail.path)?, tail)));
         let (segment, mut tail) = open.ok_or_else(|| failure(path, &"the WAL is not open"))?;
-        tail.append(segment, term, entries).map_err(|error| failure(path, &error))?;
+        tail.append(segment, term, entries, self.fsync).map_err(|error| failure(path, &error))?;
         self.tail = Some(tail);
         Ok(())
+    }
+
+    fn syncs(&self) -> bool {
+        self.fsync == Fsync::On
     }
 
     fn fail(&mut self, error: &str) {

@@ -1,7 +1,7 @@
 //! Appends committed entries to the last WAL segment, as a single member would.
 //!
-//! The segment grows beyond its usual size, which etcd accepts. Nothing is synced, so the entries survive the end of the
-//! process but not a power failure of the host.
+//! The segment grows beyond its usual size, which etcd accepts. An append ends with one fsync for all its entries.
+//! Without that fsync, the entries survive the end of the process but not a power failure of the host.
 
 use std::error::Error;
 use std::fs::File;
@@ -16,6 +16,14 @@ use super::file_io::write_at;
 
 /// The space that a full segment gains.
 const PREALLOCATED_BYTES: u64 = 8_000_000;
+
+/// Whether an append waits for the disk.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::stand_in) enum Fsync {
+    On,
+    /// As with `--unsafe-no-fsync`.
+    Off,
+}
 
 /// The end of the WAL.
 pub(super) struct Tail {
@@ -54,12 +62,14 @@ impl Tail {
 
     /// Appends entries in `term`, or in the member's term if that is higher.
     ///
-    /// After an error the segment ends as it did before, and this tail must not be used again.
+    /// After an error this tail must not be used again. Unless only the fsync has failed, the segment ends as it did
+    /// before.
     pub(super) fn append(
         &mut self,
         segment: &File,
         term: u64,
         entries: &[Bytes],
+        fsync: Fsync,
     ) -> io::Result<()> {
         // A leader starts its term with an empty entry.
         let first = (term > self.state.term).then(Bytes::new);
@@ -89,6 +99,10 @@ impl Tail {
             return Err(error);
         }
         self.offset = end;
+        if fsync == Fsync::On {
+            // This also syncs a new length.
+            segment.sync_data()?;
+        }
         Ok(())
     }
 }

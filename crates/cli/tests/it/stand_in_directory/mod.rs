@@ -6,12 +6,15 @@
 //! | `files` | links, owners, permissions, locks and interrupted writes |
 //! | `killed` | the directory after SIGKILL |
 //! | `real` | the same directories with real etcd |
+//! | `synced` | the order of fsyncs and responses |
 
 mod contents;
 mod files;
 mod killed;
 #[cfg(target_os = "linux")]
 mod real;
+#[cfg(target_os = "linux")]
+mod synced;
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -1,9 +1,12 @@
-//! Keeps a stand-in's data directory up to date, so that acknowledged writes survive SIGKILL.
+//! Keeps a stand-in's data directory up to date, so that acknowledged writes survive SIGKILL and a power failure.
 //!
 //! At startup the directory gets a *base*: the files of a cleanly stopped server. Each entry that any server applies
 //! afterwards is appended to the base's WAL before its response is sent. The directory so remains that of one member,
 //! however many servers run and whichever of them are down. A new term is appended too, because responses show it, and
 //! clients such as Patroni reject a server whose term has fallen.
+//!
+//! An [`Append`] with an fsync runs while the simulation continues and holds back its responses. The entries that are
+//! applied meanwhile form the next append, so concurrent writes share an fsync.
 //!
 //! A new base replaces the old one after a membership change, after a fault has replaced the cluster's history, and when
 //! the WAL has grown long. A base must contain exactly the applied entries, so it waits until no write is in progress.
@@ -33,8 +36,12 @@ pub trait DataKeeper: Send {
     /// Replaces the data with that on the disk of a stopped server.
     fn replace(&mut self, disk: &Disk) -> Result<(), String>;
 
-    /// Appends the data of committed entries to the WAL, and raises the member's term to at least `term`.
+    /// Appends the data of committed entries to the WAL, and raises the member's term to at least `term`. The entries
+    /// are acknowledged when it returns.
     fn append(&mut self, term: u64, entries: &[Bytes]) -> Result<(), String>;
+
+    /// Whether an append waits for an fsync.
+    fn syncs(&self) -> bool;
 
     /// Handles a failed write. It must end the process, unless nobody can read the directory any more: if it returns,
     /// the servers acknowledge writes that the directory does not have.
@@ -60,9 +67,27 @@ impl Position {
     }
 }
 
+/// Entries that are ready for the WAL.
+pub(super) struct Append {
+    keeper: Arc<Mutex<dyn DataKeeper>>,
+    term: u64,
+    entries: Vec<Bytes>,
+}
+
+impl Append {
+    /// Returns whether the directory has the entries. `on_locked` runs once no later write can overtake this append.
+    pub(super) fn run(self, on_locked: impl FnOnce()) -> bool {
+        let mut keeper = self.keeper.lock().unwrap_or_else(PoisonError::into_inner);
+        on_locked();
+        keeper.append(self.term, &self.entries).inspect_err(|error| keeper.fail(error)).is_ok()
+    }
+}
+
 /// Follows the applied entries of a world.
 pub(crate) struct Durability {
     keeper: Arc<Mutex<dyn DataKeeper>>,
+    /// See [`DataKeeper::syncs`].
+    syncs: bool,
     /// The URLs that the directory's member gets.
     peer_urls: Vec<String>,
     /// `None` while the directory does not have the cluster's history.
@@ -83,8 +108,10 @@ impl Durability {
         peer_urls: Vec<String>,
     ) -> Result<Durability, String> {
         let (position, unwritten, base_due_ns) = (None, Vec::new(), Some(0));
+        let syncs = keeper.lock().unwrap_or_else(PoisonError::into_inner).syncs();
         let mut durability = Durability {
             keeper,
+            syncs,
             peer_urls,
             position,
             unwritten,
@@ -135,35 +162,67 @@ impl Durability {
         }
     }
 
-    /// Writes what [`Durability::follow`] has collected. Call it before responses are sent.
-    pub(super) fn write(&mut self, world: &World) {
+    /// Collects the applied entries, and writes a base if one is due. Appends the entries unless that takes an fsync.
+    pub(super) fn update(&mut self, world: &World) {
         self.follow(world);
-        if let Err(error) = self.append().and_then(|()| self.renew_base(world)) {
+        let leader = self.leader_for_base(world);
+        if (leader.is_some() || !self.syncs) && !self.flush() {
+            return;
+        }
+        if let Some(Err(error)) = leader.map(|leader| self.renew_base(world, leader)) {
             self.keeper().fail(&error);
-            (self.position, self.base_due_ns) = (None, None);
+            self.give_up();
         }
     }
 
-    fn append(&mut self) -> Result<(), String> {
-        let Some(term) = self.unwritten_term.take() else { return Ok(()) };
+    /// Whether some collected entries are in no append yet.
+    pub(super) fn has_unwritten(&self) -> bool {
+        self.unwritten_term.is_some()
+    }
+
+    /// Takes the collected entries. If their append fails, call [`Durability::give_up`].
+    pub(super) fn take_append(&mut self) -> Option<Append> {
+        let term = self.unwritten_term.take()?;
         let entries = std::mem::take(&mut self.unwritten);
         self.appended_bytes += entries.iter().map(Bytes::len).sum::<usize>();
         if self.appended_bytes > APPENDED_BYTES_MAX {
             self.base_due_ns.get_or_insert(0);
         }
-        self.keeper().append(term, &entries)
+        Some(Append { keeper: Arc::clone(&self.keeper), term, entries })
     }
 
-    fn renew_base(&mut self, world: &World) -> Result<(), String> {
+    /// Waits for a running append, and appends the collected entries. Returns whether the directory has them.
+    pub(super) fn flush(&mut self) -> bool {
+        let Some(append) = self.take_append() else {
+            drop(self.keeper());
+            return true;
+        };
+        let is_written = append.run(|| ());
+        if !is_written {
+            self.give_up();
+        }
+        is_written
+    }
+
+    /// Stops writing to a directory that nobody can read any more.
+    pub(super) fn give_up(&mut self) {
+        self.position = None;
+        self.base_due_ns = None;
+        self.unwritten_term = None;
+        self.unwritten.clear();
+    }
+
+    /// Returns the leader if a new base is due and can be written now.
+    fn leader_for_base(&self, world: &World) -> Option<Node> {
         if self.base_due_ns.is_none_or(|due_ns| world.now_ns() < due_ns)
             || world.clients().all_pending().any(|operation| !operation.command.is_read())
         {
-            return Ok(());
+            return None;
         }
-        let Some(leader) = settled_leader(world).filter(|leader| is_true_leader(world, *leader))
-        else {
-            return Ok(());
-        };
+        settled_leader(world).filter(|leader| is_true_leader(world, *leader))
+    }
+
+    fn renew_base(&mut self, world: &World, leader: Node) -> Result<(), String> {
         self.base_due_ns = Some(world.now_ns() + RETRY_NS);
         // A lease can expire while the copy of the cluster stops.
         let revision = world.status(leader).map(|status| status.revision);

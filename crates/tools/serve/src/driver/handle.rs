@@ -184,9 +184,13 @@ struct CancelOnDrop<'a> {
 impl Drop for CancelOnDrop<'_> {
     fn drop(&mut self) {
         if let Some(driver) = self.driver {
-            driver.unless_ended(|simulation| match self.ended.try_recv() {
-                Ok(ended) => simulation.abandon_response(ended),
-                Err(_) => simulation.cancel(self.action),
+            driver.unless_ended(|simulation| {
+                // A request whose response only waits for an fsync has ended.
+                simulation.flush();
+                match self.ended.try_recv() {
+                    Ok(ended) => simulation.abandon_response(ended),
+                    Err(_) => simulation.cancel(self.action),
+                }
             });
         }
     }

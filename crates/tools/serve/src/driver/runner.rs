@@ -2,7 +2,8 @@
 //!
 //! A task that has a request locks the simulation and runs it on its own thread. If the response is due at once, no other
 //! thread is involved; waking one takes longer than the request. The timer thread runs the events that become due later.
-//! It is a thread because tokio's timers count whole milliseconds, and simulated latencies are shorter.
+//! It is a thread because tokio's timers count whole milliseconds, and simulated latencies are shorter. It also waits for
+//! a stand-in's fsyncs, without the lock.
 //!
 //! After a panic, the recording is ended and the simulation is dropped.
 //!
@@ -80,15 +81,22 @@ impl Runner {
         result
     }
 
-    /// Runs the events that are due, and sleeps until the next one.
+    /// Runs the events that are due, and then runs an append or sleeps until the next event.
     fn tick(&self) -> Result<(), RunEnded> {
         let mut state = self.lock();
-        let (lags, due_at) = self.catching(&mut state, |simulation| {
+        let (lags, due_at, append) = self.catching(&mut state, |simulation| {
             let lags = simulation.advance().lags;
             simulation.publish();
-            (lags, simulation.due_at(SLEEP_MAX))
+            (lags, simulation.due_at(SLEEP_MAX), simulation.begin_append())
         })?;
         state.wakes_at = due_at;
+        if let Some(append) = append {
+            let is_written = append.run(|| drop(state));
+            if lags {
+                std::thread::sleep(PAUSE);
+            }
+            return self.catching(&mut self.lock(), |simulation| simulation.end_append(is_written));
+        }
         let sleep = if lags { PAUSE } else { due_at.saturating_duration_since(Instant::now()) };
         drop(self.alarm.wait_timeout(state, sleep));
         Ok(())

@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 
 use sim::client::{ClientCuts, Ended, Outcome};
 use sim::console::Answer;
+use sim::machine::Machine;
 use sim::scenario::{ClientCall, ExternalAction};
 use sim::world::Delivery;
 use sim::{Action, Performed, World};
@@ -18,7 +19,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 use super::clock::Clock;
 use super::command::{ControlCommand, HELP};
 use super::connections::Connections;
-use super::durability::Durability;
+use super::durability::{Append, Durability};
 use super::exits::Exits;
 use super::handle::{RunSummary, StreamEvent};
 use super::pending::{Pending, done, refused, unknown_client};
@@ -68,6 +69,10 @@ pub(super) struct Simulation {
     commands: Vec<(Pending, oneshot::Sender<Answer>)>,
     recorder: Recorder,
     durability: Option<Durability>,
+    /// The responses that wait for an fsync, oldest first. Even a read can show a write that is not synced yet.
+    held: Vec<Delivery>,
+    /// While an append runs, the number of held responses that wait only for that append.
+    appending: Option<usize>,
     scenes: Scenes,
     report: ReportFile,
 }
@@ -94,12 +99,17 @@ impl Simulation {
             commands: Vec::new(),
             recorder: setup.recorder,
             durability: setup.durability,
+            held: Vec::new(),
+            appending: None,
             report: ReportFile::new(setup.report),
         }
     }
 
-    /// Returns when the next event or step of a scene is due, at the latest after `longest`.
+    /// Returns when the next event, append or step of a scene is due, at the latest after `longest`.
     pub(super) fn due_at(&self, longest: Duration) -> Instant {
+        if self.durability.as_ref().is_some_and(Durability::has_unwritten) {
+            return Instant::now();
+        }
         let scene_ns = self.scenes.due_ns(self.world.now_ns());
         let due_ns = self.world.next_event_ns().into_iter().chain(scene_ns).min();
         self.clock.instant(due_ns.unwrap_or(u64::MAX), longest)
@@ -135,7 +145,7 @@ impl Simulation {
     pub(super) fn publish(&mut self) {
         let mut deliveries = self.world.take_deliveries();
         if let Some(durability) = &mut self.durability {
-            durability.write(&self.world);
+            durability.update(&self.world);
         }
         for dropped in self.scenes.filter(&mut deliveries, &self.world) {
             self.lose(&dropped);
@@ -146,10 +156,13 @@ impl Simulation {
         // Record each request before its response is sent.
         self.recorder.write(&mut self.world);
         self.report.update(&self.scenes, self.world.now_ns());
+        // A new state can close a connection, which must get its responses first.
+        if self.awaits_fsync() && self.has_new_state() {
+            self.flush();
+        }
         // Update the ports first, so a client of an unreachable server gets silence instead of an error.
         for (state, machine) in self.states.iter().zip(self.world.machines()) {
-            let is_draining = self.scenes.draining() == Some(machine.node());
-            let now = ServerState { is_draining, ..ServerState::of(machine) };
+            let now = self.state_of(machine);
             state.send_if_modified(|seen| std::mem::replace(seen, now) != now);
         }
         self.exits.report(&self.world);
@@ -157,14 +170,65 @@ impl Simulation {
         if *self.cuts.borrow() != *cuts {
             self.cuts.send_replace(cuts.clone());
         }
-        for delivery in deliveries {
-            self.deliver(delivery);
+        self.held.append(&mut deliveries);
+        if !self.awaits_fsync() {
+            self.release(self.held.len());
         }
         for at in (0..self.commands.len()).rev() {
             if let Some(answer) = self.commands[at].0.answer(&self.world) {
+                self.flush();
                 let (_, caller) = self.commands.remove(at);
                 let _ = caller.send(answer);
             }
+        }
+    }
+
+    fn state_of(&self, machine: &Machine) -> ServerState {
+        let is_draining = self.scenes.draining() == Some(machine.node());
+        ServerState { is_draining, ..ServerState::of(machine) }
+    }
+
+    fn has_new_state(&self) -> bool {
+        let mut servers = self.states.iter().zip(self.world.machines());
+        servers.any(|(state, machine)| *state.borrow() != self.state_of(machine))
+            || *self.cuts.borrow() != *self.world.clients().cuts()
+    }
+
+    /// Whether the servers have applied an entry that a power failure of the host could lose.
+    fn awaits_fsync(&self) -> bool {
+        self.appending.is_some() || self.durability.as_ref().is_some_and(Durability::has_unwritten)
+    }
+
+    /// Returns the append that the held responses wait for. Pass its result to [`Simulation::end_append`].
+    pub(super) fn begin_append(&mut self) -> Option<Append> {
+        let append = self.durability.as_mut()?.take_append()?;
+        self.appending = Some(self.held.len());
+        Some(append)
+    }
+
+    /// Sends the responses that have waited only for the running append.
+    pub(super) fn end_append(&mut self, is_written: bool) {
+        if let Some(durability) = self.durability.as_mut().filter(|_| !is_written) {
+            durability.give_up();
+        }
+        let count = self.appending.take().unwrap_or(0);
+        self.release(count);
+    }
+
+    /// Waits for the disk, and sends all held responses.
+    pub(super) fn flush(&mut self) {
+        if let Some(durability) = &mut self.durability {
+            durability.flush();
+        }
+        self.appending = None;
+        self.release(self.held.len());
+    }
+
+    /// Sends the oldest held responses.
+    fn release(&mut self, count: usize) {
+        let later = self.held.split_off(count);
+        for delivery in std::mem::replace(&mut self.held, later) {
+            self.deliver(delivery);
         }
     }
 
@@ -292,6 +356,7 @@ impl Simulation {
     pub(super) fn end(&mut self) -> RunSummary {
         self.advance();
         self.publish();
+        self.flush();
         let report = self.scenes.report(self.world.now_ns());
         self.report.write(report.clone());
         self.world.settle();
