@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use files::NewFiles;
-use files::report::{Proof, Served};
+use files::report::{Proof, Served, Status};
 use phrase::Phrase;
 use serde::Serialize;
 
@@ -31,7 +31,7 @@ pub(crate) struct Arguments {
     bump: Bump,
     #[command(flatten)]
     with: With,
-    /// Exit with 1 unless a complete log proves the result. It is written in any case.
+    /// Also exit with 1 if no complete log proves the result. It is written in any case.
     #[arg(long = "require-proof")]
     requires_proof: bool,
     /// Print JSON.
@@ -75,7 +75,11 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     write_out::new_files(out, &repaired)?;
     repaired.warnings.extend(witnesses.unfit);
     report(&repaired, *is_json)?;
-    let fails = *requires_proof && !repaired.proof.is_some_and(|proof| proof.is_proved());
+    let fails = match repaired.proof.map(|proof| proof.status) {
+        Some(Status::Proved { .. }) => false,
+        Some(Status::Lost { .. }) => true,
+        Some(Status::Unproved { .. }) | None => *requires_proof,
+    };
     Ok(ExitCode::from(u8::from(fails)))
 }
 

@@ -4,6 +4,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
+use crate::directories::{quorarium, report_of_files};
 use crate::real::{self, Server, compare, goes_on, ours, restore, scratch, snapshot_status};
 
 /// Directories that a 3.4 server accepts.
@@ -94,7 +95,7 @@ fn repair_case(corpus: &Path, case: &str) {
     let (booted, kept) = (folder.join("data"), folder.join("kept"));
     let repair = |out: &Path| {
         let (source, out) = (source.to_str().unwrap(), out.to_str().unwrap());
-        ours(&["repair", source, "--as", "3.4.23", "--out", out, "--json"])
+        report_of_files(&quorarium(&["repair", source, "--as", "3.4.23", "--out", out, "--json"]))
     };
     let repaired = repair(&booted);
     assert_eq!(repaired, repair(&kept), "{case}");

@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use crate::directories::report_of_files;
 use crate::real::{self, Server, compare, ours, quorarium, scratch};
 
 fn only_segment(data: &Path) -> PathBuf {
@@ -36,11 +37,16 @@ fn readable_server(program: &str, data: &Path) -> Server {
     readable_server(program, &open)
 }
 
+fn repair(data: &Path, out: &Path) -> serde_json::Value {
+    let [data, out] = [data, out].map(|path| path.to_str().unwrap());
+    report_of_files(&quorarium(&["repair", data, "--out", out, "--json"]))
+}
+
 /// Repairs `data` twice, because a server changes its copy. Returns the copy that stays as it is, and the server.
 fn repair_and_start(data: &Path) -> (String, Server) {
     let [kept, booted] = ["kept", "booted"].map(|name| data.with_file_name(name));
     for out in [&kept, &booted] {
-        ours(&["repair", data.to_str().unwrap(), "--out", out.to_str().unwrap(), "--json"]);
+        repair(data, out);
     }
     (kept.to_str().unwrap().to_owned(), Server::start(&booted))
 }
@@ -116,8 +122,7 @@ fn repair_after_a_power_failure_gives_real_etcd_its_keys() {
         ("truncated-database", 95, 616, None),
     ] {
         let (input, data) = (folder.join(format!("{name}.tar.gz")), scratch(name).join("data"));
-        let report =
-            ours(&["repair", input.to_str().unwrap(), "--out", data.to_str().unwrap(), "--json"]);
+        let report = repair(&input, &data);
         assert!(report["done"].to_string().contains(&format!("kept {keys} keys")), "{report}");
         let server = readable_server(etcd.program, &data);
         let range = server.ctl(&["get", "", "--from-key"]);

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use serde_json::Value;
 
-use crate::directories::{json, quorarium, refusal, scratch};
+use crate::directories::{json, quorarium, refusal, report_of_files, scratch};
 
 fn report(name: &str) -> Option<String> {
     Some(reference::data("reports3")?.join(name).to_str().unwrap().to_owned())
@@ -30,7 +30,7 @@ fn verify(file: &str, code: i32) -> String {
 /// Writes a snapshot file or a directory; returns its path and the report.
 fn written(name: &str, arguments: &[&str]) -> (String, Value) {
     let out = scratch(name).join("out").to_str().unwrap().to_owned();
-    let report = json(&quorarium(&[arguments, &["--out", &out, "--json"]].concat()));
+    let report = report_of_files(&quorarium(&[arguments, &["--out", &out, "--json"]].concat()));
     (out, report)
 }
 

@@ -35,6 +35,15 @@ pub(crate) fn json(output: &Output) -> Value {
     serde_json::from_slice(&output.stdout).unwrap()
 }
 
+/// Returns the report of `repair` or `export`, which exits with 1 only after a repair has lost data.
+pub(crate) fn report_of_files(output: &Output) -> Value {
+    assert!(output.stderr.is_empty(), "{output:?}");
+    let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let is_lost = report["proof"]["status"] == "lost";
+    assert_eq!(output.status.code(), Some(is_lost.into()), "{report}");
+    report
+}
+
 /// Asserts exit code 2 with one line on standard error, and returns that line.
 pub(crate) fn refusal(output: &Output) -> String {
     let error = String::from_utf8(output.stderr.clone()).unwrap();

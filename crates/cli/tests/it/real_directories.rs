@@ -3,6 +3,7 @@
 
 use std::fs::{self, File};
 use std::io::{Read as _, Seek as _, Write as _};
+use std::path::{Path, PathBuf};
 
 use serde_json::{Deserializer, Value, json};
 
@@ -52,17 +53,61 @@ fn zookeeper_is_read_and_flipped_log_and_snapshot_bits_are_repaired() {
     check_zookeeper(&repair(&folder, &[]), &contents);
 }
 
+#[test]
+fn a_repair_that_loses_data_writes_its_result_and_exits_with_1() {
+    for (name, log_folder, state) in
+        [("etcd-3.5-killed", "member/wal", "db"), ("zookeeper-3.8", "version-2", "snapshot.")]
+    {
+        let folder = scratch(&format!("lossy-{name}"));
+        let input = unpack_in(&folder, name).join("n1");
+        // Without the database or the snapshots, only the log has the damaged write.
+        for subfolder in ["member/snap", log_folder] {
+            for file in fs::read_dir(input.join(subfolder)).into_iter().flatten() {
+                let file = file.unwrap();
+                let file_name = file.file_name().into_string().unwrap();
+                if file_name.starts_with(state) && file_name != "snapshot.0" {
+                    fs::remove_file(file.path()).unwrap();
+                } else {
+                    change_marker(file.path().to_str().unwrap(), 0xff);
+                }
+            }
+        }
+        for (options, verdict) in [(&[][..], "Lost: "), (&["--json"], r#""status":"lost""#)] {
+            let out = folder.join(format!("out-{}", options.len()));
+            let out = out.to_str().unwrap();
+            let repair = ["repair", input.to_str().unwrap(), "--out", out];
+            let output = quorarium(&[&repair, options].concat());
+            let report = String::from_utf8_lossy(&output.stdout);
+            assert!(report.contains(verdict), "{output:?}");
+            assert_eq!(output.status.code(), Some(1), "{report}");
+            assert_eq!(
+                json(&quorarium(&["inspect", out, "--json"]))["kind"],
+                name.split('-').next().unwrap()
+            );
+        }
+    }
+}
+
 /// Returns the folder of a new copy of a sample, and the sample's contents.
 fn unpack(name: &str) -> (String, Value) {
-    let folder = scratch(&format!("real-directories-{name}"));
-    let archive = File::open(format!("{SAMPLES}/{name}.tar.gz")).unwrap();
-    tar::Archive::new(flate2::read::GzDecoder::new(archive)).unpack(&folder).unwrap();
+    let folder = unpack_in(&scratch(&format!("real-directories-{name}")), name);
     let contents = fs::read(format!("{SAMPLES}/{name}.json")).unwrap();
-    (folder.join(name).display().to_string(), serde_json::from_slice(&contents).unwrap())
+    (folder.display().to_string(), serde_json::from_slice(&contents).unwrap())
+}
+
+fn unpack_in(folder: &Path, name: &str) -> PathBuf {
+    let archive = File::open(format!("{SAMPLES}/{name}.tar.gz")).unwrap();
+    tar::Archive::new(flate2::read::GzDecoder::new(archive)).unpack(folder).unwrap();
+    folder.join(name)
 }
 
 /// Flips a bit in each copy of the value of `/marker`, and returns whether the file has a copy.
 fn flip_marker(path: &str) -> bool {
+    change_marker(path, 1)
+}
+
+/// Like [`flip_marker`], for any bits of the value's first byte.
+fn change_marker(path: &str, bits: u8) -> bool {
     let mut file = File::options().read(true).write(true).open(path).unwrap();
     // The rest of a longer file is preallocated zeros.
     let mut original = Vec::new();
@@ -70,7 +115,7 @@ fn flip_marker(path: &str) -> bool {
     let mut damaged = original.clone();
     for (offset, byte) in damaged.iter_mut().enumerate() {
         if original[offset..].starts_with(b"damage here") {
-            *byte ^= 1;
+            *byte ^= bits;
         }
     }
     file.rewind().unwrap();

@@ -103,7 +103,7 @@ fn proof_is_required_only_on_request_and_can_come_from_another_member() {
     let (lossy, other) = (reports.join("old-leaf.tar.gz"), member("m1"));
     let flags = ["--require-proof", "--with", other.to_str().unwrap()];
     let (code, report) = repair(&lossy, "plain", &[]);
-    assert_eq!((code, &report["proof"]["status"]), (0, &"lost".into()));
+    assert_eq!((code, &report["proof"]["status"]), (1, &"lost".into()));
     let (code, report) = repair(&lossy, "foreign", &flags);
     assert!(code == 1 && report["warnings"].to_string().contains("m1 proves nothing"), "{report}");
     assert_eq!(repair(&member("m0"), "copy", &[]).1["proof"]["by"], "complete_wal");

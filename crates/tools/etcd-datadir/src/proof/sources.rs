@@ -26,6 +26,8 @@ pub(crate) struct Source<'a> {
     pub(super) may_be_ahead: bool,
     /// Whether it is a backup that lists this member, and has an index after the WAL.
     pub(crate) is_newer: bool,
+    /// Whether it is a backup that is either from before the directory's restore, or newer than the WAL.
+    pub(crate) is_undated: bool,
     /// Positions in the checker's list.
     pub(crate) agreeing: Vec<usize>,
     pub(crate) disagreeing: Vec<usize>,
@@ -63,6 +65,7 @@ impl<'a> Source<'a> {
             doubt: None,
             may_be_ahead: false,
             is_newer: false,
+            is_undated: false,
             agreeing,
             disagreeing,
         }
@@ -181,10 +184,36 @@ impl<'a> Member<'a> {
         let is_listed = self.is_in(&cluster);
         let bumped = bump::repeated(self.directory, &store);
         let start = bumped.as_ref().unwrap_or(&store);
+        let could_be_newer = self.could_be_newer(&store, &cluster);
         let saved = self.saved_here(&store, start, cluster);
-        let restored = saved.doubt.as_ref().and_then(|_| self.restored_from(start, is_listed));
+        let restored = saved.doubt.as_ref().and_then(|_| self.restored_from(start));
+        let Some((restored, [shared, later])) = restored else { return Ok(saved) };
+
+        // A replay over a newer backup would undo its later writes. Only the database can show that the backup is
+        // older: it has a row that the replay wrote, or it is intact and has all the backup's revisions.
+        if could_be_newer && later == 0 && self.database().is_err() {
+            let doubt =
+                say!("it could be newer than the WAL, which ends at entry {}", self.chain.last());
+            return Ok(Source { is_undated: true, doubt: Some(doubt), ..saved });
+        }
+        let is_linked =
+            later > 0 || (shared > 0 && restored.state.store().revision() == start.revision());
+        // A backup from after the restore lists this member, and has writes of this WAL.
+        if !is_linked && is_listed && last_puts::has_any(start, &self.chain) {
+            return Ok(saved);
+        }
+        let restored = if is_linked { restored } else { restored.unlinked(Some(unrelated())) };
         let merit = |source: &Source<'_>| (source.fit, source.doubt.is_none());
-        Ok(restored.filter(|restored| merit(restored) > merit(&saved)).unwrap_or(saved))
+        Ok(if merit(&restored) > merit(&saved) { restored } else { saved })
+    }
+
+    /// Whether this member's cluster can have saved a backup after the last entry of the WAL. A restore with the old
+    /// flags keeps the member's ID, so that is also true of many backups from before a restore.
+    fn could_be_newer(&self, backup: &Store<FileBackend>, cluster: &Cluster) -> bool {
+        let is_foreign = self.chain.owner.is_some_and(|(id, _)| {
+            cluster.has_voters() && cluster.member(id).is_none() && !cluster.is_removed(id)
+        });
+        backup.consistent_index() > self.chain.last() && !is_foreign
     }
 
     fn is_in(&self, cluster: &Cluster) -> bool {
@@ -231,8 +260,9 @@ impl<'a> Member<'a> {
         if is_linked { source } else { source.unlinked(Some(unrelated())) }
     }
 
-    /// Replays the whole WAL over the backup that the directory was restored from. A restore starts the indexes again.
-    fn restored_from(&self, store: &Store<FileBackend>, is_listed: bool) -> Option<Source<'a>> {
+    /// Replays the whole WAL as if the directory had been restored from a backup, unless the database contradicts that.
+    /// A restore starts the indexes again. The counts are those of [`Member::continued`].
+    fn restored_from(&self, store: &Store<FileBackend>) -> Option<(Source<'a>, [usize; 2])> {
         if self.chain.first() != Some(1)
             || !whole_history::is_restored(self.directory)
             || self.database().is_ok_and(|own| own.store().revision() < store.revision())
@@ -246,13 +276,8 @@ impl<'a> Member<'a> {
         }
         let restored =
             Source::new(Replay::of(Store::restore(backend, store.rules()).ok()?), Origin::Backup);
-        let (source, [shared, later]) = self.continued(restored, Cluster::default());
-        let is_linked =
-            later > 0 || (shared > 0 && source.state.store().revision() == store.revision());
-        // A later backup lists this member and has the writes of this WAL, and a replay would undo newer ones.
-        let fits = source.fit > Fit::Contradicted
-            && (is_linked || !is_listed || !last_puts::has_any(store, &self.chain));
-        fits.then(|| if is_linked { source } else { source.unlinked(Some(unrelated())) })
+        let (source, puts) = self.continued(restored, Cluster::default());
+        (source.fit > Fit::Contradicted).then_some((source, puts))
     }
 
     /// Applies the WAL to a witness's state. Also counts the puts of that state, and of the WAL, that the database has.

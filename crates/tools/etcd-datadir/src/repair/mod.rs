@@ -45,6 +45,7 @@ use phrase::{Phrase, Say, Text, say, text};
 use self::copy::{cut, if_clean, unless_disproved};
 use self::database_only::{snapshot, without_log};
 use self::rebuild::rebuilt;
+use crate::choice::Condition;
 use crate::export::{self, ExportError};
 use crate::matching::two_histories::{self, ChosenHistory};
 use crate::objections;
@@ -180,6 +181,14 @@ pub enum RepairError {
         /// The consistent index.
         index: u64,
     },
+    /// The database is damaged, and nothing shows whether a backup is from before the restore or after the WAL.
+    #[say(
+        "{0} could be newer than the WAL, and a replay would then undo its later writes, so nothing was written. If \
+         it was saved after this member was restored, restore it instead of repairing. If this member was restored \
+         from it, run that `etcdutl snapshot restore` again into an empty directory, copy its member/snap/db into a \
+         copy of this directory, and repair that copy without --with"
+    )]
+    UndatedBackup(Phrase),
     /// The repair has failed for the first reason, and the witnesses do not fit for the second.
     #[say("{0}. {1}")]
     Unfit(Phrase, Phrase),
@@ -258,6 +267,11 @@ fn of_member(
     let directory = earlier.as_ref().map_or(input, |earlier| &earlier.directory);
     let release = release.unwrap_or_else(|| release_of(directory));
     let checker = objections::checker(input, scan, witnesses, &release);
+    if let Some(backup) = checker.sources.iter().find(|source| source.is_undated)
+        && checker.best(Condition::Incomplete).is_none()
+    {
+        return Err(RepairError::UndatedBackup(backup.name()));
+    }
     let mut done = Vec::from_iter(earlier.as_ref().map(|earlier| earlier.done.clone()));
     let with_database = etcd_2::with_database(directory)?;
     done.extend(with_database.is_some().then(|| {

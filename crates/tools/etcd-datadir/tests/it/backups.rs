@@ -4,7 +4,7 @@ use etcd::request::{Compact, Request};
 use etcd_datadir::{DataDir, DataFile, Repaired, Witness};
 
 use crate::earlier_data::without_database;
-use crate::fixtures::{WAL, listed, restored, with_db_changed};
+use crate::fixtures::{DB, WAL, listed, restored, with_db_changed, without_pages};
 use crate::lab::Lab;
 use crate::machine::{Machine, directory};
 use crate::verdicts::backup_of;
@@ -26,6 +26,60 @@ fn repair(files: Vec<DataFile>, backups: &[&[DataFile]]) -> Repaired {
     directory(files).repair_with(&witnesses, None, 0, Vec::new()).unwrap()
 }
 
+#[track_caller]
+fn assert_refused(files: Vec<DataFile>, backup: &[DataFile]) {
+    let witnesses = [("saved.db".into(), backup_of(backup))];
+    let result = directory(files).repair_with(&witnesses, None, 0, Vec::new());
+    let error = result.map(|repaired| repaired.proof).unwrap_err().to_string();
+    assert!(error.starts_with("saved.db could be newer than the WAL"), "{error}");
+}
+
+/// The files of a restored member, and its files after more writes to the same keys and a compaction.
+fn before_and_after_a_compaction() -> [Vec<DataFile>; 2] {
+    let [_, source, ..] = history();
+    let mut machine = Machine::boot(&restored(&backup_of(&source)));
+    ["early", "late"].map(|value| {
+        (0..4).for_each(|key| machine.put(&format!("key/{key}"), &value.repeat(200)));
+        if value == "late" {
+            let revision = machine.revision();
+            machine.call(Request::Compact(Compact { revision, physical: true })).unwrap();
+        }
+        machine.files()
+    })
+}
+
+#[test]
+fn backups_that_are_newer_and_compacted_are_refused() {
+    let [early, late] = before_and_after_a_compaction();
+    assert_refused(without_database(&early), &late);
+    assert_refused(without_pages(early.clone(), b"earlyearly"), &late);
+
+    // `verify` must not advise that repair either.
+    let input = directory(without_database(&early));
+    let mut found = input.verify(None);
+    input.prove(&mut found, &[("saved.db".into(), backup_of(&late))]);
+    let line = found.proof.unwrap().line().to_string();
+    assert!(!line.contains("can rebuild"), "{line}");
+    assert!(found.warnings.concat().contains("could be newer than the WAL"), "{line}");
+}
+
+#[test]
+fn backups_of_a_restore_that_could_be_newer_are_used_as_the_refusal_says() {
+    let mut machine = Machine::boot(&[]);
+    (0..20).for_each(|key| machine.put(&format!("key/{key}"), "saved"));
+    let source = machine.files();
+    let fresh = restored(&backup_of(&source));
+    let mut machine = Machine::boot(&fresh);
+    machine.put("key/0", "later");
+    let intact = machine.files();
+    let mut files = without_database(&intact);
+    assert_refused(files.clone(), &source);
+
+    files.extend(fresh.into_iter().filter(|file| file.path == DB));
+    let repaired = repair(files, &[]);
+    assert_eq!(listed(&directory(repaired.files), 0), listed(&directory(intact), 0));
+}
+
 #[test]
 fn backups_from_any_time_of_the_same_history_do_not_disagree() {
     let all = history();
@@ -42,8 +96,7 @@ fn backups_from_any_time_of_the_same_history_do_not_disagree() {
 #[test]
 fn backups_that_are_newer_do_not_get_the_wal_again() {
     let [.., early, late] = history();
-    let alone = repair(without_database(&early), &[&late]);
-    assert!(alone.warnings.concat().contains("newer than the WAL"), "{:?}", alone.warnings);
+    assert_refused(without_database(&early), &late);
     let line = repair(without_database(&early), &[&early, &late]).proof.line().to_string();
     assert!(line.starts_with("Lost: saved.db has later writes"), "{line}");
 }
