@@ -12,6 +12,7 @@ import { visit } from "./session.mjs";
 
 const FIXTURE = new URL("./fixtures/n1.tar.gz", import.meta.url);
 const FLIPPED = new URL("./fixtures/n1-flipped.tar.gz", import.meta.url);
+const PASSWORD = "zq".repeat(12);
 
 /** Gives the page a file as `importFile` takes it; resolves to the summary with text for numbers. */
 export function importBytes(page, name, bytes) {
@@ -118,7 +119,35 @@ async function shown(visitor, screen) {
   await accessible(visitor, "pages");
 }
 
+/** Opens a directory that a scenario leaves, and checks that the record with a password is masked until *Reveal*. */
+async function maskedRecord({ page }, scenario, record) {
+  const folder = await mkdtemp(join(tmpdir(), "quorarium-"));
+  try {
+    await writeFile(join(folder, "run.scn"), scenario);
+    execFileSync(CLI, ["run", "run.scn", "--export-node", "n1", "--out", "n1"], { cwd: folder });
+    await importBytes(page, "n1.tar.gz", execFileSync("tar", ["-cz", "n1"], { cwd: folder }));
+  } finally {
+    await rm(folder, { recursive: true });
+  }
+  const characters = async () => (await page.locator(".reading .hex .chars").allTextContents()).join("");
+  await page.locator(".reading").getByRole("tab", { name: "Records" }).click();
+  await page.locator(".wal-table tbody tr", { hasText: record }).click();
+  await until("masked bytes", async () => (await characters()).includes("••••"));
+  check(!(await characters()).includes("qzq") && !(await page.content()).includes(PASSWORD), "the password is masked");
+  await page.locator("p.secrets").getByRole("button", { name: "Reveal" }).click();
+  await until("the revealed bytes", async () => (await characters()).includes(PASSWORD));
+}
+
 export const reading = [
+  ...[
+    // The call adds the user `root` with the password.
+    ["etcd", "auth_user_add", `cluster etcd nodes=1 version=3.4.23 segment=32KB auth-token=simple
+      1s client 1 on n1 call Auth/UserAdd ${btoa(`\n\x04root\x12\x18${PASSWORD}`)}\n2s end\n`],
+    ["ZooKeeper", "/vault", `cluster zookeeper\n1s create /vault data digest:root:${PASSWORD}:r\n2s end\n`],
+  ].map(([engine, record, scenario]) => ({
+    claim: `Records masks a password until it is revealed: ${engine}`,
+    test: (place) => visit(place, (visitor) => maskedRecord(visitor, scenario, record)),
+  })),
   ...onEveryScreen("an opened directory, its repair and its export fit the screen", shown),
   ...[
     {

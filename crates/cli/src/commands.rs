@@ -130,8 +130,8 @@ pub(crate) enum Command {
     ///
     /// For Kubernetes data, also shows the space by kind and namespace, and how Secrets are encrypted.
     ///
-    /// Prints keys and user names, but no values or passwords. The exception is --fields, which does not mask
-    /// Kubernetes Secrets, passwords, password hashes or tokens.
+    /// Prints keys and user names, but no values or passwords. --fields prints values too, and masks Kubernetes
+    /// Secrets, passwords, password hashes and tokens. With --show-secrets, it does not mask them.
     #[command(after_long_help = example("quorarium inspect /var/lib/etcd"))]
     Inspect(inspect::Arguments),
     /// Print etcd keys or a ZooKeeper node from a data directory.
@@ -174,7 +174,8 @@ pub(crate) enum Command {
     Diff(diff::Arguments),
     /// List the records in an etcd write-ahead log or ZooKeeper transaction log.
     ///
-    /// Does not mask anything: requests contain Kubernetes Secrets, passwords, password hashes, tokens and digest ACLs.
+    /// Masks Kubernetes Secrets, passwords, password hashes and tokens, unless you pass --show-secrets. Does not mask
+    /// other values or node data.
     #[command(after_long_help = example("quorarium log /var/lib/etcd --from 90 --to 99"))]
     Log(log::Arguments),
     /// Write the stored state to a new data directory or snapshot file.
@@ -187,7 +188,8 @@ pub(crate) enum Command {
     Export(export::Arguments),
     /// Write a repaired copy of a damaged data directory.
     ///
-    /// Keeps the data that is still readable, and reports what was discarded. The input is not modified.
+    /// Keeps the data that is still readable, and reports what was discarded. The input is not modified. Exits with
+    /// 1 if data is lost, and still writes the copy.
     ///
     /// The report masks Kubernetes Secrets, passwords and tokens. The new files contain them, so only you can read
     /// those files.

@@ -25,6 +25,9 @@ pub(crate) struct Arguments {
     /// Show the byte range of every field in FILE, or only in the record or page at OFFSET (etcd).
     #[arg(long, value_name = "FILE[:OFFSET]")]
     fields: Option<String>,
+    /// With --fields, show Kubernetes Secrets, passwords, password hashes and tokens instead of masking them.
+    #[arg(long, requires = "fields")]
+    show_secrets: bool,
     /// Show only the space used by keys that start with PREFIX, largest first; "" selects all keys (etcd).
     #[arg(long, value_name = "PREFIX", conflicts_with = "fields")]
     space: Option<OsString>,
@@ -126,8 +129,11 @@ fn fields(arguments: &Arguments, directory: &DataDir, wanted: &str) -> Result<Ex
     };
     let mut output = Output::new();
     let mut shown = 0_u64;
-    for piece in pieces.filter(holds) {
+    for mut piece in pieces.filter(holds) {
         shown += 1;
+        if !arguments.show_secrets {
+            directory.mask(file, &mut piece);
+        }
         if arguments.json {
             output.json(&PieceJson::of(file, &piece))?;
         } else {

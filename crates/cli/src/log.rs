@@ -23,6 +23,9 @@ pub(crate) struct Arguments {
     /// Stop after this log index or zxid.
     #[arg(long, value_name = "J", value_parser = number::parse)]
     to: Option<u64>,
+    /// Show Kubernetes Secrets, passwords, password hashes and tokens instead of masking them.
+    #[arg(long)]
+    show_secrets: bool,
     /// Print one JSON line per record.
     #[arg(long)]
     json: bool,
@@ -40,7 +43,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
         });
     }
     let mut output = Output::new();
-    for record in directory.log().filter(|record| is_wanted(record, arguments)) {
+    let records: &mut dyn Iterator<Item = LogRecord> =
+        if arguments.show_secrets { &mut directory.log() } else { &mut directory.masked_log() };
+    for record in records.filter(|record| is_wanted(record, arguments)) {
         if arguments.json {
             output.json(&record)?;
         } else {
@@ -60,7 +65,7 @@ fn of_zookeeper(directory: &DataDir, arguments: &Arguments) -> Result<ExitCode, 
     let is_all = from.is_none() && to.is_none();
     let range = (!is_all).then(|| from.unwrap_or(0)..=to.unwrap_or(u64::MAX));
     let mut output = Output::new();
-    zookeeper::print(directory, range.as_ref(), arguments.json, &mut output)?;
+    zookeeper::print(directory, range.as_ref(), arguments, &mut output)?;
     output.finish()?;
     Ok(ExitCode::SUCCESS)
 }

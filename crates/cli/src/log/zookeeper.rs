@@ -6,6 +6,7 @@ use std::ops::RangeInclusive;
 use zookeeper::Zxid;
 use zookeeper_datadir::{DataDir, LogRecord};
 
+use super::Arguments;
 use crate::failure::Failure;
 use crate::output::Output;
 
@@ -13,15 +14,16 @@ use crate::output::Output;
 pub(super) fn print(
     directory: &DataDir,
     range: Option<&RangeInclusive<u64>>,
-    is_json: bool,
+    arguments: &Arguments,
     output: &mut Output,
 ) -> Result<(), Failure> {
     let is_wanted = |zxid: Option<Zxid>| {
         let zxid = zxid.and_then(|zxid| u64::try_from(zxid.0).ok());
         range.is_none_or(|range| zxid.is_some_and(|zxid| range.contains(&zxid)))
     };
-    for record in directory.records().map(LogRecord::from).filter(|record| is_wanted(record.zxid)) {
-        if is_json {
+    let listed = if arguments.show_secrets { LogRecord::from } else { LogRecord::masked };
+    for record in directory.records().map(listed).filter(|record| is_wanted(record.zxid)) {
+        if arguments.json {
             output.json(&record)?;
         } else {
             output.line(&describe(&record))?;

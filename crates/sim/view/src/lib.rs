@@ -161,6 +161,8 @@ pub struct Query {
     pub has_storage: bool,
     /// The box of that picture that is open.
     pub opened: Option<Opened>,
+    /// Whether the opened record, page or snapshot file has its Secrets, passwords and hashes masked.
+    pub masks_secrets: bool,
     /// The stage of the last startup to show there, instead of the current state.
     pub stage: Option<Stage>,
     /// The index of the selected entry. The default is the newest entry.

@@ -358,6 +358,16 @@ impl DataDir {
         PieceIndex::of(self, path)
     }
 
+    /// Masks the Secrets, passwords, password hashes and tokens in a piece of the file at `path`.
+    pub fn mask(&self, path: &str, piece: &mut Piece) {
+        fields::mask(self, path, piece);
+    }
+
+    /// Like [`DataDir::log`], with Secrets, passwords, password hashes and tokens masked.
+    pub fn masked_log(&self) -> impl Iterator<Item = LogRecord> + '_ {
+        read::log::Log::new(self.segments()).masked()
+    }
+
     /// Every WAL record, including damaged records.
     pub fn log(&self) -> impl Iterator<Item = LogRecord> + '_ {
         log::Log::new(&self.segments)

@@ -16,6 +16,7 @@ mod inspect;
 mod layout;
 mod listing;
 mod log_record;
+pub mod masking;
 mod order;
 mod overview;
 mod proof;

@@ -133,7 +133,7 @@ impl From<Record<'_>> for LogRecord {
 const TEXT_BYTES_MAX: usize = 1000;
 
 /// Truncates a description. A `closeSession` may list thousands of nodes.
-fn shortened(text: String) -> Phrase {
+pub(crate) fn shortened(text: String) -> Phrase {
     let length = text.len();
     if length <= TEXT_BYTES_MAX {
         return text.into();

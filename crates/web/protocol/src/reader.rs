@@ -21,8 +21,6 @@ use crate::Booted;
 pub const KUBERNETES: &str = "kubernetes";
 /// The path of the archive of samples. No path of a user's file starts with a slash.
 pub const SAMPLES: &str = "/samples";
-/// The name of a field whose bytes are masked. Those that are still zero are not masked.
-pub const MASKED: &str = "masked";
 /// Maximum number of rows in one answer.
 pub const ROWS_MAX: u32 = 1_000;
 /// Maximum number of file bytes in one answer.
@@ -105,7 +103,7 @@ pub enum Question {
     /// Compares the members, if the files contain several etcd directories. The answer is [`ReaderReply::Diagram`], which is empty
     /// for other files.
     Members,
-    /// Whether later answers contain the bytes of Kubernetes Secrets. At first they do not.
+    /// Whether later answers contain Kubernetes Secrets, passwords, hashes and tokens. At first they do not.
     Reveal(bool),
     /// Repairs or exports the directory. A repaired copy replaces the open directory.
     Make(Rewrite),
@@ -256,8 +254,6 @@ pub struct Description {
     pub records: Option<u64>,
     /// Files other than the log whose bytes can be looked at field by field.
     pub files: Vec<String>,
-    /// Whether the files seem to hold Kubernetes data, whose Secrets are masked.
-    pub masks_secrets: bool,
     /// A summary of the contents.
     pub overview: Overview,
 }

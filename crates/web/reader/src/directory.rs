@@ -43,11 +43,10 @@ impl Directory {
     ) -> Result<Directory, OpenError> {
         let error = match DataDir::from_files(files.clone()) {
             Ok(directory) => {
-                let is_kubernetes = super::kubernetes::is_likely(&directory);
-                if is_kubernetes {
+                if super::kubernetes::is_likely(&directory) {
                     on_kubernetes();
                 }
-                let opened = Opened::of(name, directory, files, is_kubernetes);
+                let opened = Opened::of(name, directory, files);
                 return Ok(Directory::Etcd(Box::new(opened)));
             }
             Err(error) => error,
@@ -93,12 +92,10 @@ impl Directory {
 
     /// Returns the ranges of the Kubernetes Secrets and passwords that overlap a range of a file.
     pub(super) fn secrets(&self, file: &DataFile, range: &Range<u64>) -> Vec<Range<u64>> {
-        let is_kubernetes = matches!(self, Directory::Etcd(opened) if opened.is_kubernetes);
-        let mut found = super::passwords::in_file(file, range);
-        if is_kubernetes {
-            found.extend(super::secrets::in_file(file, range));
+        match self {
+            Directory::Etcd(_) => etcd_datadir::masking::secrets_in_file(file, range),
+            Directory::Zookeeper(_) => zookeeper_datadir::masking::secrets_in_file(file, range),
         }
-        found
     }
 
     /// Whether Gardener's deltas go on after the last revision of the snapshot.

@@ -9,7 +9,6 @@ use sim::world::World;
 
 use super::directory::Directory;
 use super::rewrite_tests::{lines, reopened};
-use super::sample_tests::sample;
 use super::session::Session;
 use web_protocol::element::{Element, LINK};
 use web_protocol::reader::{ExportOptions, Link, Past, Question, ReaderReply, Rewrite};
@@ -103,17 +102,77 @@ fn masking_recognizes_a_damaged_secret_by_its_key() {
     }
 }
 
-#[test]
-fn masking_covers_passwords_and_hashes_in_the_overview() {
-    // Adds the user `root` with the password `PASSWORD`.
-    let etcd = files_of(
-        "cluster etcd nodes=1 auth-token=simple segment=32KB
+/// Returns the files of a server that has added the user `root` with the password [`PASSWORD`].
+fn with_user(release: &str) -> Vec<DataFile> {
+    files_of(&format!(
+        "cluster etcd nodes=1 auth-token=simple segment=32KB version={release}
         1s client 1 on n1 call Auth/UserAdd CgRyb290Ehh6cXpxenF6cXpxenF6cXpxenF6cXpxenE=
         2s put other visible",
-    );
-    let zookeeper = files_of(&format!(
-        "cluster zookeeper\n1s create /a b digest:root:{PASSWORD}:r\n2s create /c"
-    ));
+    ))
+}
+
+/// Returns the files of a ZooKeeper server with an ACL whose hash is [`PASSWORD`].
+fn with_digest() -> Vec<DataFile> {
+    files_of(&format!("cluster zookeeper\n1s create /a b digest:root:{PASSWORD}:r\n2s create /c"))
+}
+
+/// Whether a record, a page or a node has `part`.
+fn shows(session: &mut Session, part: &str) -> bool {
+    let nodes = Question::Nodes { at: 0, below: "/".into(), first: 0, rows: 100 };
+    let records = (0..20).map(|number| Question::Record { number });
+    let pages = (0..12).map(|number| Question::Piece { file: "member/snap/db".into(), number });
+    let lists = [nodes, Question::Records { first: 0, rows: 100 }];
+    lists.into_iter().chain(records).chain(pages).any(|question| {
+        let sent = postcard::to_vec(&ask(session, &question)).unwrap();
+        sent.windows(part.len()).any(|bytes| bytes == part.as_bytes())
+    })
+}
+
+#[test]
+fn passwords_and_hashes_are_in_no_record_or_page_until_they_are_revealed() {
+    // From 3.5, the WAL has the hash in base64.
+    for (files, parts) in [
+        (with_user("3.4.23"), &["qzq", "$2a$"][..]),
+        (with_user("3.6.14"), &["JDJhJ", "$2a$"]),
+        (with_digest(), &["qzq"]),
+    ] {
+        let mut session = Session::default();
+        session.open("n1", files).unwrap();
+        for is_revealed in [false, true] {
+            for part in parts {
+                assert_eq!(shows(&mut session, part), is_revealed, "{part}");
+            }
+            assert!(shows(&mut session, "root"), "user names are not masked");
+            ask(&mut session, &Question::Reveal(true));
+        }
+    }
+}
+
+#[test]
+fn passwords_in_damaged_records_are_masked() {
+    for (files, name) in [(with_user("3.4.23"), "0.wal"), (with_digest(), "log.")] {
+        for before in (0..14).step_by(reference::by_tier(3, 1)) {
+            let flip = |bytes: &mut [u8], at: usize| bytes[at - before] ^= 1 << (before % 8);
+            let mut session = damaged(&files, name, PASSWORD, flip);
+            assert!(!shows(&mut session, "qzq"), "{name}, {before} bytes before");
+        }
+    }
+}
+
+#[test]
+fn a_secret_is_masked_by_its_key_in_any_directory() {
+    let scenario = format!("cluster etcd nodes=1\n1s put /app/secrets/db {PASSWORD}");
+    let mut session = Session::default();
+    session.open("n1", files_of(&scenario)).unwrap();
+    assert_eq!(leaks(&mut session), [false; 5]);
+    ask(&mut session, &Question::Reveal(true));
+    assert_eq!(leaks(&mut session), [false, true, true, true, true]);
+}
+
+#[test]
+fn masking_covers_passwords_and_hashes_in_the_overview() {
+    let etcd = with_user("3.4.23");
+    let zookeeper = with_digest();
     for (files, name) in [(&etcd, "0.wal"), (&zookeeper, "log.")] {
         // These bytes include the tags and lengths by which a password is recognized.
         for (before, bit) in
@@ -162,7 +221,7 @@ fn a_secret_is_in_no_answer_until_it_is_revealed() {
     assert_eq!(leaks(&mut session), [false; 5]);
     let shown = format!("{:?}", ask(&mut session, &Question::Records { first: 0, rows: 100 }));
     assert!(
-        shown.contains("put /registry/secrets/a/b = k8s••")
+        shown.contains("put /registry/secrets/a/b = (hidden)")
             && shown.contains("put other = visible"),
         "{shown}"
     );
@@ -269,10 +328,4 @@ fn an_export_leaves_out_keys_and_prefixes_and_rejects_lines_that_match_nothing()
         let refused = export(without, until).unwrap_err();
         assert!(refused.contains(error), "{refused}");
     }
-}
-
-#[test]
-fn only_kubernetes_data_is_masked() {
-    assert!(sample("kubernetes", "snapshot").description().masks_secrets);
-    assert!(!sample("etcd", "healthy").description().masks_secrets);
 }

@@ -14,7 +14,6 @@
 //! | [`boot`] | turns directories into simulated servers |
 //! | `ensemble` | maps ZooKeeper directories to simulated servers |
 //! | [`rewrite`] | repair and export |
-//! | `secrets` | masks the bytes of Kubernetes Secrets |
 //! | `members` | compares the etcd members among the files |
 //! | `diagnosis` | the one-sentence verdict and the damage diagrams |
 //! | `kubernetes` | guesses whether the page should start the decoder |
@@ -35,12 +34,10 @@ mod file;
 mod kubernetes;
 mod members;
 pub mod opened;
-pub mod passwords;
 mod pieces;
 pub mod records;
 pub mod rewrite;
 mod scratch;
-mod secrets;
 pub mod session;
 #[cfg(target_arch = "wasm32")]
 mod shell;

@@ -1,6 +1,7 @@
 //! Answers queries on an open etcd data directory.
 
 use etcd::mvcc::{KeyRange, prefix_end};
+use etcd_datadir::masking::text_may_be_secret;
 use etcd_datadir::{
     DataDir, DataDirError, DataFile, FieldsError, Inspection, Kind, Release, State, UnknownRelease,
 };
@@ -14,7 +15,6 @@ use super::boot::boot;
 use super::pieces::{self, OpenFile};
 use super::records::RecordIndex;
 use super::rewrite::{Rewritten, export_etcd, repair_etcd};
-use super::secrets::{mask_key, mask_piece};
 use web_protocol::reader::{
     Backup, Description, Keys, Past, Question, ROWS_MAX, ReaderReply, Records, Rewrite, Server,
 };
@@ -116,6 +116,16 @@ pub(super) fn beginning_with(prefix: &str) -> KeyRange {
     }
 }
 
+/// Masks all values of a key that may be a Secret. Encrypted values stay, because they show the name of their key.
+fn mask_key(key: &mut KeyView) {
+    let earlier = key.earlier.iter_mut().filter_map(|earlier| earlier.value.as_mut());
+    for value in key.value.iter_mut().chain(earlier) {
+        if text_may_be_secret(&key.key, value) && !value.starts_with("k8s:enc:") {
+            "••••••••".clone_into(value);
+        }
+    }
+}
+
 fn release_of(text: &str) -> Result<Option<Release>, Phrase> {
     let known = (!text.is_empty()).then(|| text.parse());
     known.transpose().map_err(|error: UnknownRelease| error.say())
@@ -128,8 +138,7 @@ pub struct Opened {
     pub(super) directory: DataDir,
     /// All opened files, among which Gardener's deltas may be.
     neighbours: Vec<DataFile>,
-    pub(super) is_kubernetes: bool,
-    /// Whether answers contain the bytes of Secrets.
+    /// Whether answers contain Secrets, passwords, hashes and tokens.
     is_revealed: bool,
     pub(super) records: RecordIndex,
     inspection: Inspection,
@@ -141,12 +150,7 @@ pub struct Opened {
 }
 
 impl Opened {
-    pub(super) fn of(
-        name: &str,
-        directory: DataDir,
-        neighbours: Vec<DataFile>,
-        is_kubernetes: bool,
-    ) -> Opened {
+    pub(super) fn of(name: &str, directory: DataDir, neighbours: Vec<DataFile>) -> Opened {
         let records = RecordIndex::of(&directory);
         let inspection = directory.inspect();
         let (name, is_revealed) = (name.to_owned(), false);
@@ -155,7 +159,6 @@ impl Opened {
             name,
             directory,
             neighbours,
-            is_kubernetes,
             is_revealed,
             records,
             inspection,
@@ -177,28 +180,34 @@ impl Opened {
             server: Server::Etcd,
             records: (self.directory.kind() == Kind::Etcd).then(|| self.records.len()),
             files: pieces::files(&self.directory),
-            masks_secrets: self.is_kubernetes,
             overview: shortened(self.inspection.overview()),
         }
     }
 
-    /// Answers a question. Kubernetes Secrets are masked until they are revealed.
+    /// Answers a question. Secrets, passwords, hashes and tokens are masked until they are revealed.
     #[expect(clippy::wildcard_enum_match_arm, reason = "the other answers contain no values")]
     pub fn answer(&mut self, question: &Question) -> ReaderReply {
         let mut told = self.unmasked_answer(question);
-        if self.is_kubernetes && !self.is_revealed {
+        if !self.is_revealed {
             match &mut told {
                 ReaderReply::Records(records) => {
-                    records.rows.iter_mut().for_each(|row| mask_piece(&mut row.piece));
+                    for (number, row) in (records.first..).zip(&mut records.rows) {
+                        self.records.mask(&self.directory, number, row);
+                    }
                 }
-                ReaderReply::Record { row, .. } => mask_piece(&mut row.piece),
-                ReaderReply::Piece { piece, .. } => mask_piece(piece),
+                ReaderReply::Record { number, row } => {
+                    self.records.mask(&self.directory, *number, row);
+                }
+                ReaderReply::Piece { piece, .. } => {
+                    let path = self.open_file.as_ref().map_or("", |open| &open.file.path);
+                    self.directory.mask(path, piece);
+                }
                 ReaderReply::Keys(keys) => keys.store.keys.iter_mut().for_each(mask_key),
                 ReaderReply::Key(key) => mask_key(key),
                 _ => {}
             }
         }
-        // Masking needs the bytes of the rows, but the list does not.
+        // The list needs no bytes.
         if let ReaderReply::Records(records) = &mut told {
             for row in &mut records.rows {
                 (row.piece.bytes, row.piece.fields) = (Vec::new(), Vec::new());

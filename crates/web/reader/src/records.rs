@@ -15,7 +15,7 @@ use etcd_datadir::{DataDir, DataFile, Piece, records_behind};
 use phrase::say;
 use prost::Message as _;
 use sim::view::{LogFile, RecordSlice, TickKind, TileState, WalRow};
-use sim_tools::viewer::etcd::{named_snapshot, tick_kind, wal_row_without_fields};
+use sim_tools::viewer::etcd::{mask_row, named_snapshot, tick_kind, wal_row_without_fields};
 
 use web_protocol::reader::{PIECE_BYTES, ROWS_MAX};
 
@@ -180,6 +180,16 @@ impl RecordIndex {
             row.piece.fields = record_fields(&frame, Some(row.crc_ok));
         }
         Some(row)
+    }
+
+    /// Masks the Secrets, passwords, hashes and tokens in the row of a record.
+    pub fn mask(&self, directory: &DataDir, number: u64, row: &mut WalRow) {
+        let place = usize::try_from(number).ok().and_then(|number| self.places.get(number));
+        let Some(place) = place.filter(|place| place.gap.is_none()) else {
+            return row.piece.mask_unparsed(0);
+        };
+        let segment = &directory.segments()[place.segment as usize];
+        mask_row(row, &piece(segment, place.offset, place.length));
     }
 
     /// Returns the segments that contain a window of records, and their neighbors.

@@ -8,6 +8,7 @@ use zookeeper::tree::{Node, Tree};
 use zookeeper::txnlog::HEADER_BYTES;
 use zookeeper::txnlog::{Record, Records as LogRecords};
 use zookeeper::{Acls, Data, Zxid};
+use zookeeper_datadir::masking::{mask_acl, mask_record};
 use zookeeper_datadir::{DataDir, Inspection, LogRecord, NodeSummary, Release, UnknownRelease};
 
 use super::opened::{FOR_SESSION, shortened};
@@ -34,6 +35,8 @@ pub struct Zookeeper {
     pub(super) directory: DataDir,
     inspection: Inspection,
     places: Vec<TxnLocation>,
+    /// Whether answers contain password hashes.
+    is_revealed: bool,
     /// The latest state.
     last: Option<Result<Restored, Phrase>>,
     /// The most recently requested older state.
@@ -51,7 +54,15 @@ impl Zookeeper {
             })
         });
         let places = places.collect();
-        Zookeeper { name, directory, inspection, places, last: None, older: None }
+        Zookeeper {
+            name,
+            directory,
+            inspection,
+            places,
+            is_revealed: false,
+            last: None,
+            older: None,
+        }
     }
 
     /// Returns the report of `quorarium inspect`.
@@ -65,7 +76,6 @@ impl Zookeeper {
             server: Server::Zookeeper,
             records: Some(self.record_count()),
             files: Vec::new(),
-            masks_secrets: false,
             overview: shortened(self.inspection.overview()),
         }
     }
@@ -73,7 +83,7 @@ impl Zookeeper {
     pub(super) fn answer(&mut self, question: &Question) -> ReaderReply {
         match question {
             Question::Records { first, rows } => ReaderReply::Records(self.records(*first, *rows)),
-            Question::Record { number } => match self.row(*number, true) {
+            Question::Record { number } => match self.shown_row(*number, true) {
                 Some(row) => ReaderReply::Record { number: *number, row: Box::new(row) },
                 None => ReaderReply::Refused(say!("there is no record {number}")),
             },
@@ -89,7 +99,10 @@ impl Zookeeper {
             | Question::Verify { .. }
             | Question::Diagram { .. }
             | Question::Members => ReaderReply::Refused(FOR_SESSION.into()),
-            Question::Reveal(_) => ReaderReply::Done,
+            Question::Reveal(is_revealed) => {
+                self.is_revealed = *is_revealed;
+                ReaderReply::Done
+            }
             Question::Boot => super::boot::boot_zookeeper(&self.directory),
             Question::At { segment, offset } => {
                 let log = usize::try_from(*segment).ok();
@@ -128,7 +141,8 @@ impl Zookeeper {
         let total = self.record_count();
         let first = first.min(total);
         let end = first.saturating_add(rows.min(ROWS_MAX).into()).min(total);
-        let rows: Vec<WalRow> = (first..end).filter_map(|number| self.row(number, false)).collect();
+        let rows: Vec<WalRow> =
+            (first..end).filter_map(|number| self.shown_row(number, false)).collect();
         let mut shown: Vec<u64> = rows.iter().map(|row| row.segment).collect();
         shown.dedup();
         let files = shown.into_iter().filter_map(|log| self.file(log)).collect();
@@ -152,6 +166,15 @@ impl Zookeeper {
                 places.iter().map(|place| place.offset),
             )
         })
+    }
+
+    /// Like [`Zookeeper::row`], but password hashes are masked until they are revealed.
+    fn shown_row(&self, number: u64, is_whole: bool) -> Option<WalRow> {
+        let mut row = self.row(number, is_whole)?;
+        if !self.is_revealed {
+            mask_record(&mut row.piece, &self.record(number)?);
+        }
+        Some(row)
     }
 
     /// Returns a record's row, optionally with its bytes and fields.
@@ -196,6 +219,7 @@ impl Zookeeper {
 
     fn nodes(&mut self, at: u64, below: &str, first: u32, rows: u32) -> Result<Nodes, Phrase> {
         let last = self.inspection.restored_zxid.map_or_default(|zxid| zxid.to_string());
+        let is_revealed = self.is_revealed;
         let database = &self.state(at)?.database;
         let (tree, top) = (&database.tree, below.trim_end_matches('/'));
         let Some(node) = tree.node(top) else { return Err(say!("there is no node {below}")) };
@@ -210,7 +234,7 @@ impl Zookeeper {
             below: below.to_owned(),
             zxid: database.last_processed.to_string(),
             last_zxid: last,
-            rows: shown.map(|(path, node)| node_row(tree, path, node)).collect(),
+            rows: shown.map(|(path, node)| node_row(tree, path, node, is_revealed)).collect(),
         })
     }
 
@@ -236,7 +260,11 @@ fn number(zxid: Zxid) -> u64 {
 }
 
 /// A node as zkCli shows it, with all of its stat.
-fn node_row(tree: &Tree, path: &str, found: &Node) -> NodeRow {
+fn node_row(tree: &Tree, path: &str, found: &Node, is_revealed: bool) -> NodeRow {
+    let mut acl = tree.acl(found).map(<[_]>::to_vec);
+    if let Some(acl) = acl.as_mut().filter(|_| !is_revealed) {
+        mask_acl(acl);
+    }
     let summary = NodeSummary::of(tree, path, found);
     let mut stat = vec![
         fact("cZxid", summary.czxid.to_string()),
@@ -249,7 +277,7 @@ fn node_row(tree: &Tree, path: &str, found: &Node) -> NodeRow {
         fact("aclVersion", summary.aversion.to_string()),
         fact("dataLength", summary.data_length.to_string()),
         fact("numChildren", summary.num_children.to_string()),
-        fact("acl", Acls(tree.acl(found)).to_string()),
+        fact("acl", Acls(acl.as_deref()).to_string()),
     ];
     let owner = summary.ephemeral_owner.map(|session| say!("ephemeral, session {session}"));
     let ttl = summary.ttl_ms.map(|ms| say!("deleted after {ms} ms without a change"));

@@ -20,7 +20,19 @@ fn notes(written: Result<impl Into<NewFiles>, impl Display>) -> String {
     }
 }
 
-/// Returns the reports of `verify`, `inspect`, `repair` and `export`.
+/// Returns what `inspect --fields` shows of each file.
+fn fields(directory: &DataDir) -> String {
+    let mut shown = String::new();
+    for file in directory.files() {
+        for mut piece in directory.pieces(&file.path).into_iter().flatten() {
+            directory.mask(&file.path, &mut piece);
+            shown += &json(&piece);
+        }
+    }
+    shown
+}
+
+/// Returns the reports of `verify`, `inspect`, `log`, `repair` and `export`.
 fn reports(files: Vec<DataFile>) -> String {
     let directory = match DataDir::from_files(files) {
         Ok(directory) => directory,
@@ -29,6 +41,8 @@ fn reports(files: Vec<DataFile>) -> String {
     [
         json(&directory.verify(None)),
         json(&directory.inspect()),
+        fields(&directory),
+        json(&directory.masked_log().collect::<Vec<_>>()),
         directory.space(b"").map_or_else(|error| error.to_string(), |space| json(&space)),
         notes(directory.repair(None, 0, Vec::new())),
         notes(directory.export(ExportAs::Snapshot, Vec::new())),

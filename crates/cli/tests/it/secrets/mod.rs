@@ -17,7 +17,7 @@ use rustix::process::Signal;
 
 use self::Expected::{Masks, Shows};
 use self::marker::Markers;
-use self::sample::{DB, KEY, PASSWORD, SECRET, Sample};
+use self::sample::{DB, DIGEST, KEY, PASSWORD, SECRET, Sample};
 use crate::directories::{quorarium, scratch};
 use crate::lab::Lab;
 use crate::running::{QUORARIUM, Running, write};
@@ -32,7 +32,7 @@ enum Expected {
 }
 
 /// A command line, and the options with which it also runs. `DIR` is each sample, `INTACT` the undamaged sample, `KEY`
-/// the key of a Secret, and `OUT` a new path.
+/// the key of a Secret, `WAL` the first segment, and `OUT` a new path.
 type Case = (Expected, &'static str, &'static [&'static str]);
 
 const JSON: &[&str] = &["--json"];
@@ -51,12 +51,16 @@ const ON_ETCD: &[Case] = &[
     (Masks, "history DIR KEY", JSON),
     (Masks, "history DIR /registry/secrets/shop/raw", JSON),
     (Masks, "diff INTACT DIR --rev 5", JSON),
-    (Shows, "inspect DIR --fields member/snap/db", JSON),
+    (Masks, "log DIR", JSON),
+    (Masks, "inspect DIR --fields member/snap/db", JSON),
+    (Masks, "inspect DIR --fields WAL", JSON),
+    (Shows, "inspect DIR --fields member/snap/db --show-secrets", JSON),
+    (Shows, "inspect DIR --fields WAL --show-secrets", JSON),
     (Shows, "get DIR KEY", &["--raw", "-o yaml", "--hex", "-w json"]),
     (Shows, "objects DIR secret/login -o yaml", &[]),
     (Shows, "history DIR KEY", &["-o yaml", "--json --show-secrets"]),
     (Shows, "diff DIR --rev 5 --show-secrets", JSON),
-    (Shows, "log DIR", JSON),
+    (Shows, "log DIR --show-secrets", JSON),
     (Shows, "shell DIR", &[]),
 ];
 
@@ -121,6 +125,7 @@ fn run(line: &str, input: &Path, intact: &Path) -> (i32, Vec<u8>) {
         "INTACT" => intact.into(),
         "OUT" => out.clone(),
         "KEY" => KEY.into(),
+        "WAL" => "member/wal/0000000000000000-0000000000000000.wal".into(),
         "PARENT" => input.parent().unwrap().into(),
         "LINK" => String::from_utf8(run("link DIR", input, intact).1).unwrap().into(),
         other => PathBuf::from(other),
@@ -229,6 +234,34 @@ fn secrets_in_lost_entries_are_masked_and_other_values_stay() {
         ] {
             assert!(report.contains(entry), "{entry} is not in {report}");
         }
+    }
+}
+
+#[test]
+fn secrets_in_the_log_are_marked_as_hidden_and_other_values_stay() {
+    let folder = scratch("secrets-log");
+    let input = sample::write(&folder, "etcd", &Sample::etcd("3.6.14").files);
+    let printed = |line| String::from_utf8(run(line, &input, &input).1).unwrap();
+    for (line, parts) in [
+        ("log DIR", [r#"name:"root" hashedPassword:"(hidden)""#, r#"value:"visible""#]),
+        ("log DIR --json", [r#""value":"(hidden)""#, r#""value":"dmlzaWJsZQ==""#]),
+        ("inspect DIR --fields WAL", ["put.value = (hidden)", "put.value = visible"]),
+        ("inspect DIR --fields member/snap/db", [".value = (hidden)", ".value = visible"]),
+    ] {
+        let text = printed(line);
+        assert!(parts.iter().all(|part| text.contains(part)), "{line}: {text}");
+    }
+}
+
+#[test]
+fn secrets_in_the_digest_acls_of_a_log_are_masked_until_asked() {
+    let input = sample::write(&scratch("secrets-acl"), "data", &Sample::zookeeper().files);
+    for line in ["log DIR", "log DIR --json"] {
+        let printed = |line: &str| String::from_utf8(run(line, &input, &input).1).unwrap();
+        let text = printed(line);
+        assert!(text.contains("digest:root:(hidden):cdrwa"), "{text}");
+        assert_eq!(Markers::new(&[DIGEST.as_bytes()]).find(text.as_bytes()), None, "{text}");
+        assert!(printed(&format!("{line} --show-secrets")).contains(DIGEST));
     }
 }
 

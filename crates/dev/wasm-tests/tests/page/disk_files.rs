@@ -54,3 +54,20 @@ async fn a_vote_names_its_server() {
     screen.click("Previous record").await;
     assert!(screen.texts("[data-field=data] td:last-child")[0].contains("vote n1,"));
 }
+
+#[wasm_bindgen_test]
+async fn a_record_of_real_traffic_masks_a_secret_until_it_is_revealed() {
+    // The call puts `hunter2` at `/app/secrets/db`.
+    let recording = "cluster etcd nodes=1 seed=1 tick=20ms
+1s client 1 on n1 call KV/Put 'Cg8vYXBwL3NlY3JldHMvZGISB2h1bnRlcjI='
+2s end
+";
+    let mut screen = Screen::mount(recording, &[STAGES, SERVERS]).await;
+    let fields = |screen: &Screen| screen.texts(".named-fields td").concat();
+    screen.click("Write-ahead log").await;
+    assert!(fields(&screen).contains("key /app/secrets/db, value (hidden)"), "{}", fields(&screen));
+    screen.click("Reveal").await;
+    assert!(fields(&screen).contains("value hunter2"), "{}", fields(&screen));
+    screen.click("Hide").await;
+    assert!(!fields(&screen).contains("hunter2"), "{}", fields(&screen));
+}

@@ -41,6 +41,9 @@ pub(super) trait Records {
     /// Reads a record's bytes and fields.
     fn read(&self, disk: &Disk, number: usize) -> Option<WalRow>;
 
+    /// Masks the Secrets, passwords and hashes in the row of a record. Fails if the record cannot be read.
+    fn mask(&self, disk: &Disk, number: usize, row: &mut WalRow) -> Option<()>;
+
     fn label(&self, disk: &Disk, number: usize) -> Option<Label>;
 
     /// Returns which Raft message a record has.
@@ -177,7 +180,10 @@ impl Reader<'_> {
             let record = records.location(number.filter(|number| *number <= last)?);
             Some((wal.files[record.file].seq, record.offset))
         };
-        let row = records.read(self.disk, number)?;
+        let mut row = records.read(self.disk, number)?;
+        if subject.query.masks_secrets {
+            records.mask(self.disk, number, &mut row)?;
+        }
         let (_, _, file, _) = records.files()[records.location(number).file];
         Some(OpenedRecord {
             flipped: subject.flipped(self.disk, file, &row.piece),

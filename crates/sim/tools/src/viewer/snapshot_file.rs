@@ -33,6 +33,7 @@ impl Cache {
         view: &StorageView,
         (disk, data_dir): (&Disk, &str),
         split: fn(&DataFile) -> Split,
+        mask: fn(&mut Piece, &[u8]),
     ) -> Option<Box<OpenedSnapshot>> {
         let Some(Opened::Snapshot(position, byte)) = subject.query.opened else { return None };
         let files =
@@ -50,7 +51,12 @@ impl Cache {
         let byte = byte.filter(|_| file.snapshot() == position);
         let selected = byte.and_then(|at| parts.iter().rposition(|part| part.offset <= at));
         let selected = selected.unwrap_or(*main);
-        let piece = with_bytes(parts.get(selected)?, disk, id)?;
+        let mut piece = with_bytes(parts.get(selected)?, disk, id)?;
+        if subject.query.masks_secrets {
+            // The text of the last field continues after the bytes that are shown.
+            let searched = piece.offset..piece.offset + piece.length.min(2 * BYTES_MAX);
+            mask(&mut piece, &disk.read_range(id, searched).ok()?);
+        }
         let flipped = subject.flipped(disk, id, &piece);
         let mut parts: Vec<Piece> = parts.iter().map(without_fields).collect();
         parts[selected] = piece;

@@ -34,6 +34,7 @@ mod links;
 mod long_runs;
 mod lost_writes;
 mod maintenance;
+mod masking;
 mod members;
 mod outlines;
 mod pictures;

@@ -10,9 +10,10 @@ pub use page::page_piece;
 use bytes::Bytes;
 use files::checksum::crc32c;
 use files::report::{Field, Piece};
-use phrase::{Say, say};
+use phrase::{Phrase, Say, say};
 
 use crate::read::kind::{SNAP_DIRECTORY, WAL_DIRECTORY};
+use crate::read::masking::{mask_page, mask_record, mask_snap};
 use crate::{BackendError, BackendFile, DataDir, DataFile, Kind, LogRecord};
 use etcd::proto::layout::{Messages, SNAP_FILE, wire_field};
 use etcd::wal::{RecordLimit, Segment, frame_within, record_fields};
@@ -101,6 +102,28 @@ pub(super) fn pieces<'a>(directory: &'a DataDir, path: &str) -> Result<Pieces<'a
     }
     let index = PieceIndex::of(directory, path)?;
     Ok(Box::new((0..index.len()).filter_map(move |number| index.get(number))))
+}
+
+/// Masks a piece of the file at `path`. If its bytes cannot be read again, all its text is masked.
+pub(super) fn mask(directory: &DataDir, path: &str, piece: &mut Piece) {
+    if let Some(segment) = path.strip_prefix(WAL_DIRECTORY).and_then(|name| directory.segment(name))
+    {
+        let Ok(Some(frame)) = frame_within(segment, piece.offset, RecordLimit::RestOfFile) else {
+            piece.summary = Phrase::new();
+            return piece.mask_unparsed(0);
+        };
+        let is_intact = piece.damage.is_none();
+        if let Some(request) = mask_record(piece, &frame, is_intact) {
+            piece.summary = request.to_string().into();
+        }
+        return;
+    }
+    let file = directory.files().iter().find(|file| file.path == path);
+    match file.and_then(|file| file.range(piece.offset, piece.length).ok()) {
+        Some(bytes) if piece.kind == "snap" => mask_snap(piece, &bytes),
+        Some(bytes) => mask_page(piece, &bytes),
+        None => piece.mask_unparsed(0),
+    }
 }
 
 /// Random access to the pieces of a database or `.snap` file. Each piece is parsed on demand.

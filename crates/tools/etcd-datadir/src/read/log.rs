@@ -9,7 +9,8 @@ use prost::Message;
 use serde::Serialize;
 
 use super::kind::WAL_DIRECTORY;
-use super::request::{Request, request_of};
+use super::masking::{HIDDEN, has_secret};
+use super::request::{Request, RequestValue, request_of};
 use super::resync;
 use etcd::proto::raftpb::{self, EntryType};
 use etcd::proto::walpb;
@@ -73,11 +74,25 @@ pub(crate) struct Log<'a> {
     is_behind_gap: bool,
     /// The remaining search budget for this segment, or `None` before the first search.
     budget: Option<usize>,
+    is_masked: bool,
 }
 
 impl<'a> Log<'a> {
     pub(crate) fn new(segments: &'a [Segment]) -> Log<'a> {
-        Log { segments, segment: 0, offset: 0, crc: 0, is_behind_gap: false, budget: None }
+        Log {
+            segments,
+            segment: 0,
+            offset: 0,
+            crc: 0,
+            is_behind_gap: false,
+            budget: None,
+            is_masked: false,
+        }
+    }
+
+    /// Masks the Secrets, passwords and tokens in the requests.
+    pub(crate) fn masked(self) -> Log<'a> {
+        Log { is_masked: true, ..self }
     }
 
     /// Reports a range without valid records. Returns `None` at the normal end of a segment.
@@ -133,11 +148,20 @@ impl<'a> Log<'a> {
             record.damage = Some(Damage { reason: reason.into() });
         }
         let filled = match kind {
-            Some(kind) => fill_data(record, kind, &data).map_err(|error| format!("proto: {error}")),
+            Some(kind) => fill_data(record, kind, &data, self.is_masked)
+                .map_err(|error| format!("proto: {error}")),
             None => Err(format!("unexpected block type {}", decoded.r#type)),
         };
         if let Err(reason) = filled {
             record.damage.get_or_insert(Damage { reason });
+        }
+        if let Some(request) = &mut record.request
+            && self.is_masked
+            && !record.crc_ok
+            && has_secret(frame)
+        {
+            request.text = HIDDEN.into();
+            request.value = RequestValue::default();
         }
     }
 }
@@ -199,6 +223,7 @@ fn fill_data(
     record: &mut LogRecord,
     kind: RecordKind,
     data: &Bytes,
+    is_masked: bool,
 ) -> Result<(), prost::DecodeError> {
     record.kind = kind.as_str();
     match kind {
@@ -207,7 +232,7 @@ fn fill_data(
             record.member_id = Some(metadata.node_id);
             record.cluster_id = Some(metadata.cluster_id);
         }
-        RecordKind::Entry => fill_entry(record, raftpb::Entry::decode(data.clone())?),
+        RecordKind::Entry => fill_entry(record, raftpb::Entry::decode(data.clone())?, is_masked),
         RecordKind::State => {
             let state = raftpb::HardState::decode(data.clone())?;
             record.term = Some(state.term);
@@ -224,11 +249,11 @@ fn fill_data(
     Ok(())
 }
 
-fn fill_entry(record: &mut LogRecord, entry: raftpb::Entry) {
+fn fill_entry(record: &mut LogRecord, entry: raftpb::Entry, is_masked: bool) {
     record.term = Some(entry.term);
     record.index = Some(entry.index);
     let request = match EntryType::try_from(entry.r#type) {
-        Ok(kind) => request_of(kind, &entry.data.unwrap_or_default()),
+        Ok(kind) => request_of(kind, &entry.data.unwrap_or_default(), is_masked),
         Err(_) => Err(format!("unknown entry type {}", entry.r#type)),
     };
     match request {

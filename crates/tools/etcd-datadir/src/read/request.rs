@@ -5,7 +5,7 @@ use raft::{ConfChange, ConfChangeSingle, ConfChangeType, ConfChangeV2};
 use serde::ser::{SerializeMap, SerializeSeq};
 use serde::{Serialize, Serializer};
 
-use super::masking::mask_request;
+use super::masking::{HIDDEN, mask_request};
 use etcd::apply::is_of_later_release;
 use etcd::proto::etcdserverpb::{InternalRaftRequest, Request as V2Request};
 use etcd::proto::raftpb::EntryType;
@@ -89,15 +89,24 @@ fn change_of_members(entry: &raft::Entry) -> Option<ConfChange> {
 }
 
 /// Decodes an entry's data.
-pub(crate) fn request_of(kind: EntryType, data: &Bytes) -> Result<Request, String> {
+pub(crate) fn request_of(
+    kind: EntryType,
+    data: &Bytes,
+    is_masked: bool,
+) -> Result<Request, String> {
     match kind {
         EntryType::EntryNormal => {
-            let request = LoggedRequest::decode(data).map_err(|error| format!("proto: {error}"))?;
-            let value = match &request {
+            let mut request =
+                LoggedRequest::decode(data).map_err(|error| format!("proto: {error}"))?;
+            let has_hidden = is_masked && !mask_request(&mut request).is_empty();
+            let mut value = match &request {
                 LoggedRequest::Empty => Vec::new(),
                 LoggedRequest::V3(request) => request.fields(),
                 LoggedRequest::V2(request) => request.fields(),
             };
+            if has_hidden {
+                name_hidden(&mut value);
+            }
             let (text, value) = (request.to_string(), RequestValue(value));
             Ok(Request { entry_type: "normal", text, value })
         }
@@ -117,15 +126,25 @@ pub(crate) fn request_of(kind: EntryType, data: &Bytes) -> Result<Request, Strin
     }
 }
 
-/// Describes an entry's data for a report: like [`request_of`], but with Secrets and passwords masked.
-pub(crate) fn masked_text_of(kind: EntryType, data: &Bytes) -> String {
-    match LoggedRequest::decode(data) {
-        Ok(mut request) if kind == EntryType::EntryNormal => {
-            mask_request(&mut request);
-            request.to_string()
+/// Keeps [`HIDDEN`] from being written as base64.
+fn name_hidden(fields: &mut [Field]) {
+    for field in fields {
+        match &mut field.value {
+            FieldValue::Bytes(bytes) if *bytes == HIDDEN => field.value = FieldValue::Name(HIDDEN),
+            FieldValue::Message(inner) => name_hidden(inner),
+            FieldValue::List(messages) => messages.iter_mut().for_each(|inner| name_hidden(inner)),
+            FieldValue::Bytes(_)
+            | FieldValue::Number(_)
+            | FieldValue::Flag(_)
+            | FieldValue::Name(_)
+            | FieldValue::Texts(_) => {}
         }
-        _ => request_of(kind, data).map_or_else(|reason| reason, |request| request.text),
     }
+}
+
+/// Describes an entry's data for a report, with Secrets and passwords masked.
+pub(crate) fn masked_text_of(kind: EntryType, data: &Bytes) -> String {
+    request_of(kind, data, true).map_or_else(|reason| reason, |request| request.text)
 }
 
 fn conf_change(change: &ConfChange) -> Request {

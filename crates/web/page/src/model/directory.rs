@@ -139,7 +139,7 @@ pub(crate) struct Directory {
     pub(crate) repaired: RewriteProgress,
     /// The file to download, if this directory is a repaired copy.
     pub(crate) copy: Option<Rc<Written>>,
-    /// Whether the Records, Keys and Pages tabs show the bytes of Kubernetes Secrets.
+    /// Whether the Records, Keys and Pages tabs show Secrets, passwords and hashes.
     pub(crate) is_revealed: bool,
     /// The keys that the Export tab proposes to leave out, one per line.
     pub(crate) without: String,
@@ -274,6 +274,11 @@ impl Directory {
         }
         if let (Some(pieces), Some(piece)) = (&self.pieces, &self.piece) {
             questions.push(Question::Piece { file: pieces.file.clone(), number: piece.0 });
+        }
+        if let Some(nodes) = &self.nodes {
+            let Nodes { at, ref below, first, .. } = **nodes;
+            let rows = rows(nodes.rows.len());
+            questions.push(Question::Nodes { at, below: below.clone(), first, rows });
         }
         if let Some(keys) = &self.keys {
             let Keys { revision, ref prefix, first, past, ref store, .. } = **keys;

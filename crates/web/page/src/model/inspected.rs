@@ -159,6 +159,8 @@ pub(crate) struct Inspected {
     /// The index or zxid of the selected snapshot file. `None` selects the one that a startup would load.
     pub(crate) snapshot: Option<u64>,
     pub(crate) form: Form,
+    /// Whether the records and pages of real data show their Secrets, passwords and hashes.
+    pub(crate) is_revealed: bool,
     /// The offset of the selected byte in the file of that record, page or snapshot.
     pub(crate) byte: Option<u64>,
     /// The highlighted key.
@@ -188,6 +190,7 @@ impl Inspected {
             page: None,
             snapshot: None,
             form: Form::Fields,
+            is_revealed: false,
             byte: None,
             key: None,
             key_row: None,
@@ -325,6 +328,7 @@ impl Inspected {
                 .into_iter()
                 .find(|(panel, _)| *panel == self.tab)
                 .map(|(_, opened)| opened),
+            masks_secrets: false,
             stage: self.stage,
             record: self.record.map(|record| (record.segment, record.offset)),
             entry: self.entry,

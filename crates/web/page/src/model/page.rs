@@ -251,6 +251,7 @@ impl Page {
             PageEvent::OverTime(choice) => self.over_time.choose(choice),
             PageEvent::OpenDetail(detail) => self.inspected.open(detail),
             PageEvent::ShowAs(form) => self.inspected.form = form,
+            PageEvent::Reveal(is_revealed) => self.inspected.is_revealed = is_revealed,
             PageEvent::PickByte(offset) => self.inspected.byte = Some(offset),
             PageEvent::PickEntry(index) => self.inspected.entry = Some(index),
             PageEvent::Acted => {
@@ -412,6 +413,7 @@ impl Page {
         }
         let has_stages = self.navigation.layout == Layout::Workbench || self.reads_run();
         let mut query = self.inspected.query(node, self.engine);
+        query.masks_secrets = self.kind.rules().may_hold_secrets && !self.inspected.is_revealed;
         query.message = self.shown_message();
         query.has_extents = self.picture() == Some(View::Servers);
         query.has_storage &= self.view() != Some(View::OverTime);

@@ -76,6 +76,18 @@ fn pictures_carry_only_the_list_that_is_on_the_screen() {
 }
 
 #[test]
+fn real_data_is_masked_until_it_is_revealed() {
+    let masks = |page: &Page| page.selection().query.masks_secrets;
+    let page = draw(Page::default(), |_| {});
+    assert!(!masks(&page));
+    let page = page.after(PageEvent::Worker(Event::Kind(RunKind::Disks)));
+    assert!(masks(&page));
+    let page = page.after(PageEvent::Reveal(true));
+    assert!(!masks(&page));
+    assert!(masks(&page.after(PageEvent::Reveal(false))));
+}
+
+#[test]
 fn a_partition_cuts_off_what_is_marked_or_else_the_selected_server() {
     let page = draw(Page::default(), |_| {});
     assert_eq!(page.partition_line().as_deref(), Some("isolate n2"));

@@ -47,11 +47,11 @@ pub(crate) const COMPARING_MEMBERS: Text = text!("Comparing the directories…")
 pub(crate) const ALL_DIRECTORIES: Text = text!("‹ All directories");
 /// The state of the Secrets, and the button that changes it.
 pub(crate) const SECRETS_MASKED: (Text, Text) = (
-    text!("Kubernetes Secrets are masked, and so are free pages and unreadable bytes."),
+    text!("Secrets, passwords, hashes, free pages and unreadable bytes are masked."),
     text!("Reveal"),
 );
 pub(crate) const SECRETS_REVEALED: (Text, Text) =
-    (text!("Records, Keys and Pages now show Kubernetes Secrets."), text!("secret" => "Hide"));
+    (text!("Secrets, passwords and hashes are now shown."), text!("secret" => "Hide"));
 pub(crate) const CONTENTS: Text = text!("Contents");
 pub(crate) const TO_REPAIR: Text = text!("Repair it");
 pub(crate) const TO_REPAIR_TEXT: Text =

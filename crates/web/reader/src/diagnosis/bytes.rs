@@ -2,13 +2,12 @@
 
 use std::ops::Range;
 
-use files::report::{DamageAt, Field};
+use files::report::{DamageAt, Field, overlap};
 use phrase::{Phrase, say};
 
 use super::flip::{Flip, is_key, is_value, own_name, text};
 use super::{Subject, cell, element, group, linked, section};
 use crate::directory::Directory;
-use crate::secrets::overlap;
 use web_protocol::element::Element;
 
 /// Bytes in a line.

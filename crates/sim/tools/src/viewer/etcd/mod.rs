@@ -22,7 +22,7 @@ use outline::outline;
 pub use pages::tree_of_file;
 pub use store::{key_with_values, store_view};
 pub(crate) use wal::Cache;
-pub use wal::{named_snapshot, tick_kind, wal_row_without_fields};
+pub use wal::{mask_row, named_snapshot, tick_kind, wal_row_without_fields};
 
 use ::etcd::server::View;
 use sim::machine::Machine;

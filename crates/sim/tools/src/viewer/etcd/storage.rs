@@ -59,7 +59,13 @@ fn view(caches: &mut Caches, subject: &Subject<'_>) -> StorageView {
         stage,
     };
     let disk = (shown_disk(subject), DATA_DIR);
-    let opened_snapshot = caches.snapshot_file.open(subject, &view, disk, snap_file::split);
+    let opened_snapshot = caches.snapshot_file.open(
+        subject,
+        &view,
+        disk,
+        snap_file::split,
+        etcd_datadir::masking::mask_snap,
+    );
     StorageView { opened_snapshot, ..view }
 }
 

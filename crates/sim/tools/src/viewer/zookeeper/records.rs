@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use disk::{Disk, FileId};
 use sim::view::{Content, Label, WalRow};
+use zookeeper_datadir::masking::mask_record;
 
 use super::{Log, TxnPosition, storage};
 use crate::viewer::extents::runs;
@@ -37,6 +38,13 @@ impl Records for Log {
 
     fn read(&self, disk: &Disk, number: usize) -> Option<WalRow> {
         self.row(disk, &self.places[number])
+    }
+
+    fn mask(&self, disk: &Disk, number: usize, row: &mut WalRow) -> Option<()> {
+        if row.is_header {
+            return Some(());
+        }
+        self.record(disk, &self.places[number], |record| mask_record(&mut row.piece, record))
     }
 
     fn label(&self, disk: &Disk, number: usize) -> Option<Label> {

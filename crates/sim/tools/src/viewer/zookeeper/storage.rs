@@ -62,7 +62,13 @@ fn view(caches: &mut Caches, subject: &Subject<'_>) -> StorageView {
         changes: Vec::new(),
         stage,
     };
-    let opened_snapshot = caches.snapshot_file.open(subject, &view, (disk, LAYOUT.data_dir), split);
+    let opened_snapshot = caches.snapshot_file.open(
+        subject,
+        &view,
+        (disk, LAYOUT.data_dir),
+        split,
+        zookeeper_datadir::masking::mask_part,
+    );
     StorageView { opened_snapshot, ..view }
 }
 

@@ -62,6 +62,8 @@ pub(crate) enum PageEvent {
     OpenDetail(Detail),
     /// Another form was chosen for the selected record or page.
     ShowAs(Form),
+    /// The Secrets and passwords in records and pages were revealed, or masked again.
+    Reveal(bool),
     /// A byte of the selected record or page was chosen.
     PickByte(u64),
     /// An entry of the raft log was chosen.

@@ -173,12 +173,12 @@ fn several(
     }
 }
 
-/// Draws the switch for Kubernetes Secrets, above the tabs that show stored bytes.
+/// Draws the switch for Secrets and passwords, above the tabs that show stored bytes.
 fn secrets(actions: &Actions, directory: &Directory) -> Html {
     let has_records = directory.description.records.is_some_and(|total| total > 0);
     let shows_bytes = matches!(directory.look, Look::Keys | Look::Pages)
         || directory.look == Look::Records && has_records;
-    if !(shows_bytes && directory.description.masks_secrets) {
+    if !shows_bytes {
         return Html::default();
     }
     let (class, (state, label)) = if directory.is_revealed {

@@ -7,7 +7,6 @@ use crate::actions::language::use_language;
 use crate::model::fields::SECTOR_BYTES;
 use crate::panels::text::ToHtml as _;
 use crate::words;
-use web_protocol::reader::MASKED;
 
 /// Bytes in a line.
 const LINE: usize = 8;
@@ -164,12 +163,7 @@ struct Cell {
 fn cells(props: &BytesProps) -> Vec<Cell> {
     let lit = props.lit.and_then(|lit| props.fields.get(lit));
     let is_lit = |at| lit.is_some_and(|field| (field.start..field.end).contains(&at));
-    let is_masked = |at| {
-        props
-            .fields
-            .iter()
-            .any(|field| (field.start..field.end).contains(&at) && field.name == MASKED)
-    };
+    let is_masked = |at| props.fields.iter().any(|field| field.masks(at));
     let cell = |(at, byte): (u64, &u8)| Cell {
         offset: at,
         byte: (*byte == 0 || !is_masked(at)).then_some(*byte),

@@ -13,9 +13,11 @@ use std::ops::Range;
 
 use bytes::Bytes;
 use disk::{Disk, FileId, Stamp};
+use etcd::proto::LoggedRequest;
 use etcd::proto::{raftpb, walpb};
 use etcd::snap::SnapName;
 use etcd::wal::{Frame, FrameError, RecordKind, Segment, SegmentName, frame_at, record_fields};
+use etcd_datadir::masking::mask_record;
 use files::report::Piece;
 use prost::Message as _;
 use sim::base::Node;
@@ -414,6 +416,20 @@ pub fn wal_row_without_fields(segment: u64, offset: u64, frame: &Bytes, chain: u
             ..Piece::default()
         },
     }
+}
+
+/// Masks the Secrets, passwords, hashes and tokens in the row of a frame.
+pub fn mask_row(row: &mut WalRow, frame: &Bytes) {
+    let piece = &mut row.piece;
+    if decode(frame).is_none() {
+        return piece.mask_unparsed(FRAME_HEADER);
+    }
+    let request = match mask_record(piece, &framed(piece.offset, frame), row.crc_ok) {
+        Some(LoggedRequest::V3(request)) => request.encode_to_vec(),
+        Some(LoggedRequest::V2(request)) => request.encode_to_vec(),
+        Some(LoggedRequest::Empty) | None => return,
+    };
+    piece.summary = logged(raftpb::EntryType::EntryNormal.into(), Some(&request.into())).1;
 }
 
 const FRAME_HEADER: usize = 8;

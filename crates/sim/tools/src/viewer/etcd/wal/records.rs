@@ -5,7 +5,7 @@ use std::ops::Range;
 use disk::{Disk, FileId};
 use sim::view::{Content, Label, TickKind, WalRow};
 
-use super::{Log, wal_row};
+use super::{Log, mask_row, wal_row};
 use crate::viewer::extents::runs;
 use crate::viewer::log_files::{Location, Records};
 
@@ -39,6 +39,11 @@ impl Records for Log {
 
     fn read(&self, disk: &Disk, number: usize) -> Option<WalRow> {
         self.row(disk, &self.places[number], wal_row)
+    }
+
+    fn mask(&self, disk: &Disk, number: usize, row: &mut WalRow) -> Option<()> {
+        mask_row(row, &self.frame(disk, &self.places[number])?);
+        Some(())
     }
 
     fn label(&self, disk: &Disk, number: usize) -> Option<Label> {

@@ -137,7 +137,7 @@ fn page(
                 <div class="page-rows">{ for rows.iter().map(row) }</div>
             }
             { super::revision(canvas, inspected) }
-            { piece::title(canvas, &name, piece, inspected.form, flip.unwrap_or_default()) }
+            { piece::title(canvas, &name, piece, inspected, flip.unwrap_or_default()) }
             if inspected.form == Form::Bytes {
                 <Record
                     piece={piece.clone()}

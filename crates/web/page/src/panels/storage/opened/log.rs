@@ -70,7 +70,7 @@ fn details(selected: &Selected<'_>, inspected: &Inspected, folder: &str) -> Html
     let describe = |group: &Group<'_>| disk::record_field(group, opened);
     html! {
         <>
-            { piece::title(canvas, &selected.name(record), piece, inspected.form, buttons) }
+            { piece::title(canvas, &selected.name(record), piece, inspected, buttons) }
             { piece::sector_row(piece, row.is_torn) }
             if inspected.form == Form::Bytes || piece.fields.is_empty() {
                 <Record

@@ -6,11 +6,11 @@ use files::report::Piece;
 use yew::prelude::*;
 
 use crate::model::fields::{Group, SECTOR_BYTES, bytes_at, groups, sectors};
-use crate::model::inspected::Form;
+use crate::model::inspected::{Form, Inspected};
 use crate::model::page::PageEvent;
 use crate::panels::storage::buttons;
 use crate::panels::storage::canvas::Canvas;
-use crate::panels::text::ToHtml as _;
+use crate::panels::text::{ToHtml as _, button};
 use crate::words::{self, disk};
 
 /// The most bytes that a row shows.
@@ -21,13 +21,13 @@ pub(super) fn title(
     canvas: &Canvas<'_>,
     name: &str,
     piece: &Piece,
-    shown: Form,
+    inspected: &Inspected,
     buttons: Html,
 ) -> Html {
     let switch = |form: Form| {
         let onclick = canvas.links.map(|actions| actions.changing(move || PageEvent::ShowAs(form)));
         html! {
-            <button aria-pressed={(form == shown).to_string()} {onclick}>
+            <button aria-pressed={(form == inspected.form).to_string()} {onclick}>
                 { disk::form(form).html() }
             </button>
         }
@@ -40,9 +40,21 @@ pub(super) fn title(
         >
             <h3>{ name }</h3>
             <span>{ words::extent(piece.length, piece.offset) }</span>
-            <div>{ for [Form::Fields, Form::Bytes].map(switch) }{ buttons }</div>
+            <div>
+                { for [Form::Fields, Form::Bytes].map(switch) }
+                { reveal(canvas, piece, inspected) }
+                { buttons }
+            </div>
         </div>
     }
+}
+
+/// Draws the button that reveals a masked piece, or that masks all pieces again.
+fn reveal(canvas: &Canvas<'_>, piece: &Piece, inspected: &Inspected) -> Option<Html> {
+    let is_revealed = inspected.is_revealed;
+    let actions = canvas.links.filter(|_| is_revealed || piece.is_masked())?;
+    let (_, label) = if is_revealed { words::SECRETS_REVEALED } else { words::SECRETS_MASKED };
+    Some(button("", label, actions.changing(move || PageEvent::Reveal(!is_revealed))))
 }
 
 /// Returns the byte that the user has chosen in a piece, or else a default.
@@ -94,8 +106,12 @@ pub(super) fn fields(
 }
 
 fn hex(piece: &Piece, range: &Range<u64>) -> String {
+    let digits = |(at, byte): (u64, &u8)| {
+        let is_masked = *byte != 0 && piece.fields.iter().any(|field| field.masks(at));
+        if is_masked { "••".to_owned() } else { format!("{byte:02x}") }
+    };
     let mut shown: Vec<String> =
-        bytes_at(piece, range).iter().take(BYTES).map(|byte| format!("{byte:02x}")).collect();
+        (range.start..).zip(bytes_at(piece, range)).take(BYTES).map(digits).collect();
     if range.start + (shown.len() as u64) < range.end {
         shown.push("…".to_owned());
     }

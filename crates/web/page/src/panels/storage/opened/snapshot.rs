@@ -131,7 +131,7 @@ impl Selected<'_> {
         });
         html! {
             <>
-                { piece::title(canvas, &piece.kind, piece, inspected.form, flip.unwrap_or_default()) }
+                { piece::title(canvas, &piece.kind, piece, inspected, flip.unwrap_or_default()) }
                 if inspected.form == Form::Bytes || piece.fields.is_empty() {
                     <Record
                         piece={piece.clone()}

@@ -2,6 +2,17 @@
 //!
 //! Damage moves the boundaries between fields. A Secret is therefore recognized by its key or by its value, and a name
 //! is cut where a value seems to start. Keys, user names and the values of other keys are not masked.
+//!
+//! [`may_be_secret`] decides which values are masked. `pieces` applies that to records and pages, and `search` to bytes
+//! that cannot be decoded.
+
+mod pieces;
+mod search;
+
+pub use files::report::HIDDEN;
+pub(crate) use pieces::has_secret;
+pub use pieces::{mask_page, mask_record, mask_snap};
+pub use search::secrets_in_file;
 
 use std::borrow::Cow;
 
@@ -13,9 +24,6 @@ use etcd::proto::rpc::compare::TargetUnion;
 use etcd::proto::rpc::request_op::Request as Operation;
 use etcd::proto::rpc::{PutRequest, TxnRequest};
 use etcd::proto::usual::lent;
-
-/// Replaces a masked value. It is not base64, so a program cannot mistake it for the value.
-pub const HIDDEN: &str = "(hidden)";
 
 const SECRETS_PATH: &[u8] = b"/secrets/";
 /// The kind of a Secret in protobuf and in JSON.
@@ -41,6 +49,12 @@ pub fn is_secret_key(key: &[u8]) -> bool {
 /// Whether a value that is not decoded may be a Secret. Either the key or the value may be damaged.
 pub fn may_be_secret(key: &[u8], value: &[u8]) -> bool {
     find(key, SECRETS_PATH).is_some() || SECRET_KINDS.iter().any(|kind| find(value, kind).is_some())
+}
+
+/// Like [`may_be_secret`], for a key and a value whose control characters are escaped for display.
+pub fn text_may_be_secret(key: &str, value: &str) -> bool {
+    may_be_secret(key.as_bytes(), b"")
+        || SECRET_KINDS.iter().any(|kind| value.contains(&files::report::excerpt(kind)))
 }
 
 /// Cuts a key or name that includes a value, as after damage to a protobuf tag or length.
@@ -84,76 +98,79 @@ pub(crate) fn masked_number(bytes: &[u8]) -> String {
     format!("{}{rest}", hex(&bytes[..shown]))
 }
 
-/// Replaces the Secrets, passwords and tokens in a request.
-pub(crate) fn mask_request(request: &mut LoggedRequest) {
+/// Replaces the Secrets, passwords and tokens in a request. Returns the bytes that it has removed.
+pub(crate) fn mask_request(request: &mut LoggedRequest) -> Vec<Bytes> {
+    let mut removed = Vec::new();
     match request {
         LoggedRequest::Empty => {}
-        LoggedRequest::V2(request) => mask_v2(request),
+        LoggedRequest::V2(request) => mask_v2(request, &mut removed),
         LoggedRequest::V3(request) => {
-            request.v2.iter_mut().for_each(mask_v2);
-            request.put.iter_mut().for_each(mask_put);
-            request.txn.iter_mut().for_each(mask_txn);
-            mask_credentials(request);
+            request.v2.iter_mut().for_each(|v2| mask_v2(v2, &mut removed));
+            request.put.iter_mut().for_each(|put| mask_put(put, &mut removed));
+            request.txn.iter_mut().for_each(|txn| mask_txn(txn, &mut removed));
+            mask_credentials(request, &mut removed);
         }
     }
+    removed
 }
 
-fn mask_credentials(request: &mut InternalRaftRequest) {
+fn mask_credentials(request: &mut InternalRaftRequest, removed: &mut Vec<Bytes>) {
     if let Some(login) = &mut request.authenticate {
-        hide(&mut login.password);
-        hide(&mut login.simple_token);
+        hide(&mut login.password, removed);
+        hide(&mut login.simple_token, removed);
     }
     if let Some(user) = &mut request.auth_user_add {
-        hide(&mut user.password);
-        hide(&mut user.hashed_password);
+        hide(&mut user.password, removed);
+        hide(&mut user.hashed_password, removed);
     }
     if let Some(user) = &mut request.auth_user_change_password {
-        hide(&mut user.password);
-        hide(&mut user.hashed_password);
+        hide(&mut user.password, removed);
+        hide(&mut user.hashed_password, removed);
     }
 }
 
-fn mask_v2(request: &mut V2Request) {
+fn mask_v2(request: &mut V2Request, removed: &mut Vec<Bytes>) {
     for value in [&mut request.val, &mut request.prev_value] {
         if request.path.starts_with(V2_USERS) || may_be_secret(&request.path, value) {
-            hide(value);
+            hide(value, removed);
         }
     }
 }
 
 /// The decoder limits how deep transactions nest.
-fn mask_txn(txn: &mut TxnRequest) {
+fn mask_txn(txn: &mut TxnRequest, removed: &mut Vec<Bytes>) {
     for compare in &mut txn.compare {
         if let Some(TargetUnion::Value(value)) = &mut compare.target_union {
-            mask_pair(&mut compare.key, value);
+            mask_pair(&mut compare.key, value, removed);
         }
     }
     for operation in txn.success.iter_mut().chain(&mut txn.failure) {
         match &mut operation.request {
-            Some(Operation::RequestPut(put)) => mask_put(put),
-            Some(Operation::RequestTxn(nested)) => mask_txn(nested),
+            Some(Operation::RequestPut(put)) => mask_put(put, removed),
+            Some(Operation::RequestTxn(nested)) => mask_txn(nested, removed),
             Some(Operation::RequestRange(_) | Operation::RequestDeleteRange(_)) | None => {}
         }
     }
 }
 
-fn mask_put(put: &mut PutRequest) {
-    mask_pair(&mut put.key, &mut put.value);
+fn mask_put(put: &mut PutRequest, removed: &mut Vec<Bytes>) {
+    mask_pair(&mut put.key, &mut put.value, removed);
 }
 
-fn mask_pair(key: &mut Bytes, value: &mut Bytes) {
+fn mask_pair(key: &mut Bytes, value: &mut Bytes, removed: &mut Vec<Bytes>) {
     if may_be_secret(key, value) {
-        hide(value);
+        hide(value, removed);
     }
     if let Cow::Owned(masked) = masked_name(key) {
+        removed.push(key.slice(without_value(key).len()..));
         *key = masked.into();
     }
 }
 
 /// An empty field stays empty, so that it is still omitted from the text.
-fn hide(field: &mut Bytes) {
+fn hide(field: &mut Bytes, removed: &mut Vec<Bytes>) {
     if !field.is_empty() {
-        *field = Bytes::from_static(HIDDEN.as_bytes());
+        removed.push(std::mem::replace(field, Bytes::from_static(HIDDEN.as_bytes())));
     }
 }
 
