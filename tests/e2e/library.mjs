@@ -7,7 +7,7 @@ import { randomBytes } from "node:crypto";
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import { check, inWindow, moment, same, serve, until } from "./harness.mjs";
+import { bystander, check, inWindow, moment, same, serve, until } from "./harness.mjs";
 import { inFolders, run, toolchain } from "./outside.mjs";
 import { CORE_DISKS, restore } from "./releases.mjs";
 
@@ -91,6 +91,33 @@ async function crashesAndCompacts(open) {
   await reload(page);
   same(await put(page, "c"), "Saved c.", "the status");
   await haveRows(page, rowsOf(["a", "b", "c"]));
+}
+
+/** Deletes databases while the example page is closed. */
+async function deleteDisks(context, address, names) {
+  const page = await bystander(context, address);
+  await page.evaluate(async (names) => {
+    for (const name of names) {
+      const request = indexedDB.deleteDatabase(`quorarium-core/${name}`);
+      await new Promise((resolve, reject) => Object.assign(request, { onsuccess: resolve, onerror: reject }));
+    }
+  }, names);
+  await page.close();
+}
+
+async function losesDisks(open, context, address) {
+  const names = ["raftexample", "raftexample-2", "raftexample-3"];
+  const visit = async (key, keys) => {
+    const page = await open();
+    same(await put(page, key), `Saved ${key}.`, "the status");
+    await haveRows(page, rowsOf(keys));
+    await page.close();
+  };
+  await visit("a", ["a"]);
+  await deleteDisks(context, address, names.slice(0, 1));
+  await visit("b", ["a", "b"]);
+  await deleteDisks(context, address, names);
+  await visit("c", ["c"]);
 }
 
 const opensSample = ({ file, rows }) => async (open, context, address) => {
@@ -201,6 +228,7 @@ function packages(folder) {
 inFolders([
   { claim: "library: the example page keeps its keys through a reload and a second tab", test: () => inTabs(example, reloads) },
   { claim: "library: the example page crashes and compacts replicas", test: () => inTabs(example, crashesAndCompacts) },
+  { claim: "library: the example page restores a deleted disk, and founds a cluster only without any", test: () => inTabs(example, losesDisks) },
   ...CORE_DISKS.map((sample) => ({ claim: `library: the example page opens ${sample.file}`, test: () => inTabs(example, opensSample(sample)) })),
   { claim: "library: the example page has one writer without Web Locks", test: () => inTabs(example, racesWithoutLocks) },
   { claim: "library: the example page loses nothing to a full quota", test: () => inTabs(example, fillsTheQuota) },

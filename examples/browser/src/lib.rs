@@ -46,6 +46,7 @@ async fn serve() -> Result<(), Error> {
     for id in IDS.into_iter().rev() {
         cluster.start(id).await?;
     }
+    cluster.found_if_new()?;
     show("status", "Electing a leader…");
     let (sender, mut inputs) = page::listen(&IDS);
     page::tick_soon(&sender);
@@ -63,9 +64,21 @@ async fn serve() -> Result<(), Error> {
 }
 
 impl Cluster {
-    /// Replica 1 begins alone, and then adds the others. If they have entries, it must not found another cluster, even if
-    /// the browser has deleted its disk.
+    /// This page sees all disks, so it can tell a new cluster from a replica whose disk the browser has deleted. A program
+    /// that sees only its own disk cannot, and must leave the founding to its operator.
+    fn found_if_new(&mut self) -> Result<(), Error> {
+        if self.machines.iter().any(|machine| machine.replica.applied_index() > 0) {
+            return Ok(());
+        }
+        let Machine { db, replica } = self.machine(1).expect("all replicas have started");
+        raftexample::found(&IDS, db.disk())?;
+        *replica = raftexample::start(1, &[], db.disk())?;
+        Ok(())
+    }
+
+    /// A replica on an empty disk gets its state from the leader.
     async fn start(&mut self, id: u64) -> Result<(), Error> {
+        // An early version of this page ran replica 1 alone, and its log may not list the members.
         let empty = self.machines.iter().filter(|it| it.replica.applied_index() == 0).count();
         let members: &[u64] = if id == 1 && empty == IDS.len() - 1 { &[1] } else { &[] };
         let name = if id == 1 { "raftexample".to_owned() } else { format!("raftexample-{id}") };
@@ -101,6 +114,7 @@ impl Cluster {
     fn lead(&mut self) {
         let mut replicas = self.machines.iter_mut().map(|machine| &mut machine.replica);
         let Some(leader) = replicas.find(|it| it.leader() == Some(it.id())) else { return };
+        // The cluster of an earlier version of this page can lack members.
         let missing = IDS.into_iter().find(|id| !leader.members().voters.contains(id));
         if missing.is_none() && std::mem::take(&mut self.is_starting) {
             show("status", "Ready.");

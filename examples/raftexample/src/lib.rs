@@ -31,9 +31,16 @@ impl StateMachine for Map {
     }
 }
 
-/// Starts a replica from whatever its disk has. A few writes are enough for a snapshot.
+/// Creates a cluster on the disk of its first member. Call it once, and never because a disk is empty: a wiped disk is too.
+pub fn found(initial_members: &[u64], disk: &mut Disk) -> Result<(), Error> {
+    let config = ReplicaConfig::new(initial_members[0], initial_members);
+    Replica::found(disk, DIRECTORY, &config, &Map::default())
+}
+
+/// Starts a replica from whatever its disk has. On an empty disk, it waits for a leader.
 pub fn start(id: u64, initial_members: &[u64], disk: &mut Disk) -> Result<Replica<Map>, Error> {
     let mut config = ReplicaConfig::new(id, initial_members);
+    // A few writes are enough for a snapshot.
     config.snapshot_bytes = 2000;
     Replica::open(disk, DIRECTORY, &config, Map::default())
 }

@@ -29,6 +29,13 @@ impl Cluster {
         Cluster { disks, ..Cluster::default() }
     }
 
+    /// Sets up new machines. No later start founds a cluster, whatever has happened to a disk.
+    fn found() -> Result<Cluster, Error> {
+        let mut disks = vec![Disk::new(); 3];
+        raftexample::found(&MEMBERS, &mut disks[0])?;
+        Ok(Cluster::on(disks))
+    }
+
     fn crash(&mut self, unsynced: Unsynced) {
         self.story.push("all machines lose power".to_owned());
         self.replicas.clear();
@@ -129,7 +136,7 @@ fn run(cluster: &mut Cluster) -> Outcome {
 }
 
 fn main() -> Outcome {
-    let mut cluster = Cluster::on(vec![Disk::new(); 3]);
+    let mut cluster = Cluster::found()?;
     run(&mut cluster)?;
     println!("{}", cluster.story.join("\n"));
     Ok(())
@@ -143,7 +150,7 @@ mod tests {
 
     /// Runs the cluster with the disk under test in one machine.
     fn work(at: usize, disk: &mut Disk, cluster: &mut Cluster) -> Outcome {
-        *cluster = Cluster::on(vec![Disk::new(); 3]);
+        *cluster = Cluster::found()?;
         std::mem::swap(disk, &mut cluster.disks[at]);
         let ended = cluster.write_keys();
         std::mem::swap(disk, &mut cluster.disks[at]);
@@ -168,7 +175,7 @@ mod tests {
 
     #[test]
     fn example_shows_each_step_of_a_recovery() {
-        let mut cluster = Cluster::on(vec![Disk::new(); 3]);
+        let mut cluster = Cluster::found().expect("the disks are new");
         run(&mut cluster).expect("nothing fails");
         let story = cluster.story.join("\n");
         for event in
@@ -182,7 +189,7 @@ mod tests {
     fn power_loss_at_any_disk_operation_keeps_all_committed_keys() {
         for at in 0..MEMBERS.len() {
             let crashes = crash_test(
-                &Disk::new(),
+                &Cluster::found().expect("the disks are new").disks[at],
                 |disk, cluster| work(at, disk, cluster),
                 |disk, cluster| {
                     let mut disks = cluster.disks.clone();
@@ -196,7 +203,19 @@ mod tests {
 
     #[test]
     fn power_loss_that_loses_a_key_is_noticed() {
-        let error = check(vec![Disk::new(); 3], &["k1".to_owned()]).unwrap_err();
-        assert_eq!(error.to_string(), "k1 is lost", "empty disks have no keys");
+        let disks = Cluster::found().expect("the disks are new").disks;
+        let error = check(disks, &["k1".to_owned()]).unwrap_err();
+        assert_eq!(error.to_string(), "k1 is lost", "a new cluster has no keys");
+    }
+
+    #[test]
+    fn any_wiped_machine_gets_all_keys_again() {
+        for at in 0..MEMBERS.len() {
+            let mut cluster = Cluster::found().expect("the disks are new");
+            run(&mut cluster).expect("nothing fails");
+            cluster.crash(Unsynced::Lost);
+            cluster.disks[at] = Disk::new();
+            assert_eq!(cluster.count_keys().expect("nothing fails"), [13; 3], "machine {at}");
+        }
     }
 }

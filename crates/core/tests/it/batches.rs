@@ -63,7 +63,11 @@ fn start(disk: &mut Disk) -> Result<Replica<Store>, Error> {
     let mut config = ReplicaConfig::new(1, &[1]);
     config.snapshot_bytes = 12_000;
     let store = Store::open(disk, "/db")?;
-    Replica::open(disk, "/log", &config, store)
+    // A power cut may have interrupted the founding.
+    match Replica::found(disk, "/log", &config, &store) {
+        Ok(()) | Err(Error::Invalid(_)) => Replica::open(disk, "/log", &config, store),
+        Err(error) => Err(error),
+    }
 }
 
 fn work(disk: &mut Disk, responses: &mut Responses) -> Outcome {

@@ -1,4 +1,4 @@
-//! A replica belongs to one cluster, whose founders had equal states.
+//! A replica belongs to one cluster.
 
 use quorarium_core::{Disk, Error, Replica, ReplicaConfig, Store};
 #[cfg(target_arch = "wasm32")]
@@ -40,54 +40,17 @@ fn new_replica_rejects_a_cluster_with_other_founders() {
 }
 
 #[test]
-fn only_founder_that_is_wiped_founds_another_cluster() -> Result<(), Error> {
+fn only_founder_that_founds_again_has_another_cluster() -> Result<(), Error> {
     let mut network = Network::led_by_first(&[1]);
     network.replica(1).add_voter(2)?;
     network.start(2, &[]);
     network.assert_recovers(&[]);
-    network.wipe(1, &[1]);
+    *network.stop(1) = Disk::new();
+    network.found(1, &[1])?;
+    network.start(1, &[1]);
     network.replica(1).add_voter(2)?;
     let (_, _, probe) = network.work(1).remove(0);
     assert!(matches!(network.replica(2).receive(&probe), Err(Error::Malformed(_))));
-    Ok(())
-}
-
-#[test]
-fn founders_with_unequal_states_are_malformed_and_elect_no_leader() -> Result<(), Error> {
-    let mut network = Network::default();
-    let mut disk = Disk::new();
-    Store::open(&mut disk, "/db")?.put(&mut disk, "only", "here")?;
-    network.disks.insert(3, disk);
-    for id in 1..=3 {
-        network.start(id, &[1, 2, 3]);
-    }
-    let mut malformed = 0;
-    for _ in 0..100 {
-        network.replicas.values_mut().try_for_each(Replica::tick)?;
-        for (from, to, bytes) in network.work_all() {
-            if let Err(error) = network.replica(to).receive(&bytes) {
-                assert!(matches!(error, Error::Malformed(_)) && [from, to].contains(&3), "{error}");
-                malformed += 1;
-            }
-        }
-    }
-    assert!(malformed > 0 && network.leaders().is_empty());
-    Ok(())
-}
-
-#[test]
-fn founder_that_has_waited_for_the_others_campaigns_at_once() -> Result<(), Error> {
-    for first in 1..=3 {
-        let mut network = Network::default();
-        for id in 1..=3 {
-            network.start(id, &[1, 2, 3]);
-        }
-        (0..20).try_for_each(|_| network.replica(first).tick())?;
-        network.settle();
-        assert_eq!(network.leaders(), [first]);
-        network.stop(first);
-        network.assert_recovers(&[]);
-    }
     Ok(())
 }
 
@@ -98,6 +61,7 @@ fn equal_nonces_give_equal_messages() {
         config.nonce = nonce;
         let disk = &mut Disk::new();
         let store = Store::open(disk, "/db")?;
+        Replica::found(disk, "/log", &config, &store)?;
         let mut replica = Replica::open(disk, "/log", &config, store)?;
         replica.tick()?;
         replica.work(disk).map(|output| output.messages)

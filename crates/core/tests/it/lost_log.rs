@@ -5,7 +5,7 @@ use quorarium_core::{Change, Disk, Error, Store, Wal};
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use crate::FIRST_SEGMENT;
-use crate::network::Network;
+use crate::network::{Network, put};
 
 const THREE: &[u64] = &[1, 2, 3];
 
@@ -268,5 +268,67 @@ fn log_that_is_behind_its_store_is_damaged_until_the_caller_repairs_it() -> Resu
     network.start(2, THREE);
     assert!(network.replica(2).is_catching_up());
     network.assert_recovers(&["saved"]);
+    Ok(())
+}
+
+/// Adds voters to the cluster of replica 1.
+fn grown(founders: &[u64], added: &[u64]) -> Network {
+    let mut network = Network::led_by_first(founders);
+    for id in added {
+        network.start(*id, &[]);
+        network.replica(1).add_voter(*id).unwrap();
+        network.run(&[1], 3);
+    }
+    assert_eq!(network.replica(1).members().voters, [founders, added].concat());
+    assert!(network.write(1, "acknowledged"));
+    network
+}
+
+#[test]
+fn only_founder_that_is_wiped_rejoins_its_cluster() {
+    let mut network = grown(&[1], &[2, 3]);
+    network.wipe(1, &[1]);
+    assert_eq!(network.replica(1).propose(put("split")), Err(Error::NotLeader(None)));
+    network.assert_recovers(&["acknowledged"]);
+}
+
+#[test]
+fn founders_that_are_all_wiped_behind_a_partition_rejoin_their_cluster() {
+    let mut network = grown(THREE, &[4, 5, 6, 7]);
+    network.isolated = THREE.to_vec();
+    for id in THREE {
+        network.wipe(*id, THREE);
+    }
+    network.run_all();
+    assert!(matches!(network.leaders()[..], [4..=7]), "{:?}", network.leaders());
+    network.isolated.clear();
+    network.assert_recovers(&["acknowledged"]);
+}
+
+#[test]
+fn unnoticed_wipe_during_two_changes_of_members_does_not_stop_the_cluster() -> Result<(), Error> {
+    for is_started in [false, true] {
+        let mut network = grown(THREE, &[]);
+        network.wipe(3, THREE);
+        network.isolated = vec![3];
+        if is_started {
+            network.start(4, &[]);
+        }
+        network.replica(1).add_voter(4)?;
+        network.run(&[1], 3);
+        network.replica(1).add_learner(5)?;
+        let mut change = network.work(1);
+        change.retain(|(_, to, _)| *to == 2);
+        network.deliver(&change);
+        network.work(2);
+        network.stop(1);
+        network.start(1, THREE);
+        network.isolated.clear();
+        if !is_started {
+            network.start(4, &[]);
+        }
+        network.start(5, &[]);
+        network.assert_recovers(&["acknowledged"]);
+    }
     Ok(())
 }

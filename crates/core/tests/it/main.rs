@@ -10,6 +10,7 @@ mod cluster_test;
 mod clusters;
 mod conditions;
 mod crash_test;
+mod founding;
 mod full_disk;
 mod handles;
 mod lost_log;

@@ -1,6 +1,6 @@
 //! Changes of members must neither split a cluster nor stop it.
 
-use quorarium_core::{Change, Error, Store, Unsynced};
+use quorarium_core::{Change, Error, Event, Store, Unsynced};
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
@@ -94,11 +94,18 @@ fn new_voter_that_the_quorum_needs_can_start_after_the_leader_has_restarted() ->
 
 #[test]
 fn change_waits_until_the_voters_that_have_a_log_stay_a_majority() -> Result<(), Error> {
-    let mut network = Network::led_by_first(&[1, 2]);
-    network.replica(1).add_voter(3)?;
-    network.settle();
-    assert_eq!(network.replica(1).remove_member(2), Err(Error::Busy));
-    network.start(3, &[]);
+    let mut network = Network::led_by_first(&[1, 2, 3]);
+    network.isolated = vec![3];
+    network.run(&[1], 11);
+    assert_eq!(network.replica(1).remove_member(2), Err(Error::Busy), "replica 3 is silent");
+    network.isolated.clear();
+    network.wipe(3, &[]);
+    network.replica(1).tick()?;
+    for id in [1, 3] {
+        let messages = network.work(id);
+        network.deliver(&messages);
+    }
+    assert_eq!(network.replica(1).remove_member(2), Err(Error::Busy), "replica 3 is empty");
     network.run(&[1], 3);
     network.replica(1).remove_member(2)?;
     network.assert_recovers(&[]);
@@ -127,5 +134,61 @@ fn slow_snapshot_is_sent_once_and_a_lost_snapshot_again() -> Result<(), Error> {
     }
     assert_eq!(snapshots, 1);
     network.assert_recovers(&["missed"]);
+    Ok(())
+}
+
+#[test]
+fn new_voter_is_a_learner_until_it_has_caught_up() -> Result<(), Error> {
+    let mut network = Network::led_by_first(&[1]);
+    let request = network.replica(1).add_voter(2)?;
+    network.run_all();
+    assert_eq!(network.replica(1).members().learners, [2]);
+    assert_eq!(network.replica(1).add_voter(2), Err(Error::Busy));
+    assert_eq!(network.events_of(1), []);
+    assert!(network.write(1, "meanwhile"));
+
+    network.start(2, &[]);
+    network.run(&[1], 1);
+    assert_eq!(network.events_of(1).last(), Some(&Event::MembersChanged(request)));
+    assert_eq!(network.replica(2).members().voters, [1, 2]);
+
+    let again = network.replica(1).add_voter(2)?;
+    network.settle();
+    assert_eq!(network.events_of(1).last(), Some(&Event::MembersChanged(again)));
+    Ok(())
+}
+
+#[test]
+fn learner_that_was_wiped_unnoticed_is_promoted_only_after_it_has_caught_up() -> Result<(), Error> {
+    let mut network = Network::led_by_first(&[1]);
+    network.start(2, &[]);
+    network.replica(1).add_learner(2)?;
+    network.run(&[1], 3);
+    network.stop(2);
+    network.replica(1).add_voter(2)?;
+    network.settle();
+    assert_eq!(network.replica(1).members().voters, [1]);
+    network.wipe(2, &[]);
+    network.assert_recovers(&[]);
+    assert_eq!(network.replica(1).members().voters, [1, 2]);
+    Ok(())
+}
+
+#[test]
+fn waiting_promotion_ends_with_a_removal_or_with_its_leader() -> Result<(), Error> {
+    let mut network = Network::led_by_first(&[1, 2, 3]);
+    let removed = network.replica(1).add_voter(4)?;
+    network.settle();
+    let orphaned = network.replica(1).add_voter(5)?;
+    network.settle();
+    let removal = network.replica(1).remove_member(4)?;
+    network.settle();
+    assert_eq!(network.events_of(1), [Event::Interrupted(removed), Event::MembersChanged(removal)]);
+    network.replica(1).transfer_leadership(2)?;
+    network.settle();
+    assert!(network.events_of(1).contains(&Event::Interrupted(orphaned)));
+    network.start(5, &[]);
+    network.assert_recovers(&[]);
+    assert_eq!(network.replica(2).members().learners, [5]);
     Ok(())
 }

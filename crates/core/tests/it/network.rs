@@ -1,6 +1,6 @@
 //! Replicas of a `Store` on a network that a test controls message by message.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use quorarium_core::{Change, Disk, Error, Event, Replica, ReplicaConfig, Store, Unsynced};
 
@@ -26,12 +26,23 @@ impl Network {
     /// Founds a cluster, and elects its first member.
     pub(crate) fn led_by_first(members: &[u64]) -> Network {
         let mut network = Network::default();
-        for id in members {
-            network.start(*id, members);
-        }
-        network.run(&members[..1], 25);
+        network.found(members[0], members).unwrap();
+        network.start_all(members);
+        network.settle();
         assert_eq!(network.leaders(), members[..1]);
         network
+    }
+
+    pub(crate) fn found(&mut self, id: u64, members: &[u64]) -> Result<(), Error> {
+        let disk = self.disks.entry(id).or_default();
+        let store = Store::open(disk, "/db")?;
+        Replica::found(disk, "/log", &ReplicaConfig::new(id, members), &store)
+    }
+
+    pub(crate) fn start_all(&mut self, members: &[u64]) {
+        for id in members {
+            self.start(*id, members);
+        }
     }
 
     pub(crate) fn try_start(&mut self, id: u64, members: &[u64]) -> Result<(), Error> {
@@ -123,6 +134,21 @@ impl Network {
     pub(crate) fn run_all(&mut self) {
         let ids: Vec<u64> = self.replicas.keys().copied().collect();
         self.run(&ids, 100);
+    }
+
+    /// Like `run_all`, and returns the replicas that have rejected a message as malformed.
+    pub(crate) fn run_with_rejections(&mut self) -> Vec<u64> {
+        let mut rejecting = BTreeSet::new();
+        for _ in 0..100 {
+            self.replicas.values_mut().try_for_each(Replica::tick).unwrap();
+            for (_, to, bytes) in self.work_all() {
+                match self.replica(to).receive(&bytes) {
+                    Err(Error::Malformed(_)) => _ = rejecting.insert(to),
+                    received => received.unwrap(),
+                }
+            }
+        }
+        rejecting.into_iter().collect()
     }
 
     /// Proposes a write, and returns whether it is acknowledged without a tick.

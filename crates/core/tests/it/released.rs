@@ -13,6 +13,16 @@ use crate::network::Network;
 const WITHOUT_STATE_FILE: &[u8] = include_bytes!("replicas-4e047c65.bin");
 /// The same history, with `replica.state`.
 const WITH_STATE_FILE: &[u8] = include_bytes!("replicas-3c6bf66a.bin");
+/// The founders 1 to 3 in their rounds of founding. None, replica 2, or replicas 1 and 2 have stored the initial state.
+const FOUNDING: [&[u8]; 3] = [
+    include_bytes!("replicas-4d1a8ef5-founding-0.bin"),
+    include_bytes!("replicas-4d1a8ef5-founding-1.bin"),
+    include_bytes!("replicas-4d1a8ef5-founding-2.bin"),
+];
+/// Replicas 1 to 3 wrote `a`, added 4, and wrote `b` and `c`. Replica 3 was wiped, and is catching up.
+const CATCHING_UP: &[u8] = include_bytes!("replicas-4d1a8ef5-catching-up.bin");
+
+const THREE: &[u64] = &[1, 2, 3];
 
 fn released_disks(mut rest: &[u8]) -> Result<Network, Error> {
     let mut network = Network::default();
@@ -68,5 +78,49 @@ fn released_replica_whose_log_needs_a_repair_waits_for_a_leader() -> Result<(), 
     assert_eq!(network.leaders(), [0; 0]);
     network.start(1, &[]);
     network.assert_recovers(&["a", "b", "c"]);
+    Ok(())
+}
+
+#[test]
+fn released_replica_that_is_catching_up_does_not_vote_until_it_has() -> Result<(), Error> {
+    let mut network = released_disks(CATCHING_UP)?;
+    network.start_all(THREE);
+    network.run_all();
+    assert!(network.leaders().is_empty() && network.replica(3).is_catching_up());
+    network.start(4, &[]);
+    network.assert_recovers(&["a", "b", "c"]);
+    network.stop(1);
+    network.assert_recovers(&["a", "b", "c"]);
+    Ok(())
+}
+
+#[test]
+fn released_founding_without_an_initial_state_needs_only_found() -> Result<(), Error> {
+    let mut network = released_disks(FOUNDING[0])?;
+    network.found(1, THREE)?;
+    network.start_all(THREE);
+    network.assert_recovers(&[]);
+    Ok(())
+}
+
+#[test]
+fn released_founding_of_a_minority_is_reported_until_its_directory_is_deleted() -> Result<(), Error> {
+    let mut network = released_disks(FOUNDING[1])?;
+    network.found(1, THREE)?;
+    network.start_all(THREE);
+    assert_eq!(network.run_with_rejections(), [2]);
+    assert_eq!(network.leaders(), [0; 0]);
+    network.wipe(2, THREE);
+    network.assert_recovers(&[]);
+    Ok(())
+}
+
+#[test]
+fn released_founding_of_a_majority_elects_a_leader() -> Result<(), Error> {
+    let mut network = released_disks(FOUNDING[2])?;
+    assert!(matches!(network.found(1, THREE), Err(Error::Invalid(_))));
+    network.start_all(THREE);
+    network.assert_recovers(&[]);
+    assert!(!network.replica(3).is_catching_up());
     Ok(())
 }

@@ -13,7 +13,15 @@ fn open(disk: &mut Disk, id: u64, members: &[u64]) -> Result<Replica<Store>, Err
 }
 
 fn node(id: u64, members: &[u64]) -> Node {
-    let mut disk = Disk::new();
+    node_on(Disk::new(), id, members)
+}
+
+/// Starts a replica for the first time. The first initial member founds the cluster.
+fn node_on(mut disk: Disk, id: u64, members: &[u64]) -> Node {
+    if members.first() == Some(&id) {
+        let store = Store::open(&mut disk, "/db").unwrap();
+        Replica::found(&mut disk, "/log", &ReplicaConfig::new(id, members), &store).unwrap();
+    }
     let replica = open(&mut disk, id, members).unwrap();
     (disk, replica)
 }
@@ -172,8 +180,7 @@ fn cluster_starts_from_a_backup() -> Result<(), Error> {
     let mut nodes = [5, 6].map(|id| {
         let mut disk = Disk::new();
         Store::restore(&mut disk, "/db", &replica.machine().snapshot()).unwrap();
-        let replica = open(&mut disk, id, &[5, 6]).unwrap();
-        (disk, replica)
+        node_on(disk, id, &[5, 6])
     });
     run(&mut nodes);
     nodes[0].1.propose(put("new"))?;
@@ -228,14 +235,15 @@ fn follower_gets_a_snapshot_only_after_a_compaction() -> Result<(), Error> {
     for is_compacted in [false, true] {
         let mut nodes = [1, 2, 3].map(|id| node(id, &[1, 2, 3]));
         run(&mut nodes);
+        let (founded, snapshot) = (nodes[2].1.applied_index(), nodes[2].1.snapshot_index());
         nodes[0].1.propose(put("a"))?;
         run(&mut nodes[..2]);
-        assert_eq!([2, 3, 4].map(|id| nodes[0].1.replicated_index(id)), [Some(3), Some(2), None]);
+        assert_eq!([2, 3, 4].map(|id| nodes[0].1.replicated_index(id)), [Some(founded + 1), Some(founded), None]);
         if is_compacted {
             nodes[0].1.compact();
         }
         run(&mut nodes);
-        assert_eq!(nodes[2].1.snapshot_index(), if is_compacted { 3 } else { 1 });
+        assert_eq!(nodes[2].1.snapshot_index(), if is_compacted { founded + 1 } else { snapshot });
         assert_eq!(nodes[2].1.machine().revision(), 2);
     }
     Ok(())

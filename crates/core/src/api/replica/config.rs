@@ -12,7 +12,7 @@ use crate::api::error::require;
 ///
 /// let mut first = ReplicaConfig::new(1, &[1, 2, 3]);
 /// first.snapshot_bytes = 4096;
-/// // This replica waits until the leader adds it.
+/// // This replica is not an initial member. It waits until the leader adds it.
 /// let later = ReplicaConfig::new(4, &[]);
 /// assert_eq!(later.election_ticks, 10);
 /// ```
@@ -21,12 +21,11 @@ use crate::api::error::require;
 pub struct ReplicaConfig {
     /// A number above 0 that no other replica of the cluster has.
     pub id: NodeId,
-    /// The voters of a new cluster. The first election waits until all have started with this list and with equal
-    /// [snapshots](crate::StateMachine::snapshot). Keep the list at later starts, or leave it empty: the members then come
-    /// from the disk or from the leader. It is empty for a replica that joins later.
+    /// The voters of a new cluster, for [`Replica::found`](crate::Replica::found). The first of them founds it.
     ///
-    /// These replicas found another cluster if none of their disks shows an election any more. With a list of one, a
-    /// single lost disk causes that.
+    /// For [`Replica::open`](crate::Replica::open), keep the list or leave it empty: the members come from the disk or from
+    /// the leader. With the list, a replica on an empty disk rejects a cluster that was founded with other members. It is
+    /// empty for a replica that joins later.
     pub initial_members: Vec<NodeId>,
     /// A follower campaigns after one to two times this many ticks without a leader. The default is 10, and the minimum 2.
     /// The leader sends a heartbeat at each tick.

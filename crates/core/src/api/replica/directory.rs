@@ -1,12 +1,48 @@
-//! Opens a replica's directory, and decides whether its log still has every entry, term and vote that the replica has saved.
+//! Creates or opens a replica's directory, and decides whether its log still has every entry, term and vote that the
+//! replica has saved.
 
 use raft::{ConfState, EntryType, HardState, Snapshot, SnapshotMetadata};
 
-use super::founding::FOUNDING_TERM;
 use super::identity::Identity;
 use super::state::{self, Found, Standing, State, StateFile};
+use crate::api::error::require;
 use crate::api::repair::note_path;
 use crate::{Disk, Error, Recovered, ReplicaConfig, StateMachine, Wal};
+
+/// The term of the initial snapshot. An election has a higher term.
+const FOUNDING_TERM: u64 = 1;
+
+/// Saves the initial snapshot of a cluster.
+pub(super) fn found(
+    disk: &mut Disk,
+    directory: &str,
+    config: &ReplicaConfig,
+    machine: &impl StateMachine,
+) -> Result<(), Error> {
+    let is_owned = check_owner(disk, directory, config.id)?;
+    let rule = format!("{directory} already belongs to a cluster: use Replica::open");
+    // Opening the log would close a running replica, so this check comes first.
+    let is_unused = match state::read(disk, directory)? {
+        Found::Nothing => true,
+        Found::State(state) => state.standing == Standing::Lost && state.identity.cluster == 0,
+        Found::Damage => false,
+    };
+    require(is_unused, &rule)?;
+    let (mut wal, log) = Wal::open(disk, directory)?;
+    require(log.hard_state.term == 0 && wal.last_index() == 0, &rule)?;
+    if !is_owned {
+        write_owner(disk, directory, config.id)?;
+    }
+    // Without a state file, `open` trusts the log. The snapshot is therefore the only write that founds the cluster.
+    let state_path = state::path(directory);
+    if disk.exists(&state_path) {
+        disk.remove(&state_path)?;
+        disk.sync(directory)?;
+    }
+    let mut initial = snapshot_of(machine, config.id, FOUNDING_TERM);
+    initial.metadata.conf_state.learners = config.initial_members[1..].to_vec();
+    wal.save_snapshot(disk, &initial)
+}
 
 pub(super) fn open(
     disk: &mut Disk,
@@ -39,9 +75,8 @@ pub(super) fn open(
     if let Some(loss) = find_loss(disk, directory, &found, &wal)?.or(behind) {
         if !state.is_only_voter {
             state.standing = Standing::Lost;
-            state.newest_voter = raft::NONE;
         } else if caller_has_repaired {
-            snapshot_if_ahead(disk, &mut wal, &mut recovered, config, machine)?;
+            replace_lost_log(disk, &mut wal, &mut recovered, config, machine)?;
             // The log may differ from a learner's log, so this is a new cluster.
             state = stored_or_new(&Found::Nothing, config, &recovered);
         } else {
@@ -111,9 +146,15 @@ fn stored_or_new(found: &Found, config: &ReplicaConfig, log: &Recovered) -> Stat
             ..State::default()
         };
     }
-    let voters = log.snapshot.as_ref().map(|snapshot| &snapshot.metadata.conf_state.voters);
-    let is_only_voter = *voters.unwrap_or(&config.initial_members) == [config.id];
-    State { standing: Standing::Current, is_only_voter, ..State::default() }
+    let members = log.snapshot.as_ref().map(|snapshot| &snapshot.metadata.conf_state);
+    let is_alone = *members.map_or(&config.initial_members, |it| &it.voters) == [config.id];
+    let is_initial = is_alone && log.hard_state.term == FOUNDING_TERM && log.entries.is_empty();
+    let identity = members.filter(|_| is_initial).map_or_default(|members| Identity {
+        is_founding: !members.learners.is_empty(),
+        ..Identity::of_founders(&[&members.voters[..], &members.learners].concat())
+    });
+    let is_only_voter = is_alone && !identity.is_founding;
+    State { identity, standing: Standing::Current, is_only_voter, ..State::default() }
 }
 
 /// Describes why the log may lack something that was saved.
@@ -138,17 +179,17 @@ fn find_loss(
     })
 }
 
-/// A state machine on the disk still has the commands that the only voter's log has lost.
-fn snapshot_if_ahead(
+/// Gives the only voter a log to continue from. A state machine on the disk still has the commands that the log has lost.
+fn replace_lost_log(
     disk: &mut Disk,
     wal: &mut Wal,
     log: &mut Recovered,
     config: &ReplicaConfig,
     machine: &impl StateMachine,
 ) -> Result<(), Error> {
-    if machine.applied_index() > log.hard_state.commit {
+    if log.hard_state.term == 0 || machine.applied_index() > log.hard_state.commit {
         let term = log.hard_state.term.max(FOUNDING_TERM);
-        wal.save_snapshot(disk, &snapshot_of(machine, &[config.id], term))?;
+        wal.save_snapshot(disk, &snapshot_of(machine, config.id, term))?;
         let directory = wal.path().to_owned();
         (*wal, *log) = Wal::open(disk, &directory)?;
     }
@@ -156,8 +197,8 @@ fn snapshot_if_ahead(
 }
 
 /// Returns the snapshot from which a cluster starts. Its state can come from a backup.
-pub(super) fn snapshot_of(machine: &impl StateMachine, voters: &[u64], term: u64) -> Snapshot {
-    let conf_state = ConfState::of_voters(voters.to_vec());
+fn snapshot_of(machine: &impl StateMachine, voter: u64, term: u64) -> Snapshot {
+    let conf_state = ConfState::of_voters([voter]);
     let metadata = SnapshotMetadata { conf_state, index: machine.applied_index().max(1), term };
     Snapshot { data: machine.snapshot().into(), metadata }
 }

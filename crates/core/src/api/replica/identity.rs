@@ -16,6 +16,8 @@ pub(super) struct Identity {
     /// The cluster ID, or 0 before the first leader.
     pub(super) cluster: u64,
     pub(super) is_final: bool,
+    /// Whether an initial member may still be a learner. Followers store the end before any entry that follows it.
+    pub(super) is_founding: bool,
 }
 
 impl Identity {
@@ -35,11 +37,21 @@ impl Identity {
         }
         let is_accepted = !self.is_final || self.cluster == sender.cluster;
         if !is_accepted && sender.is_final {
-            return Err(Error::Malformed("it is from another cluster".to_owned()));
+            return match (self.is_founding, sender.is_founding) {
+                (false, false) => Err(Error::Malformed("it is from another cluster".to_owned())),
+                // The mistake is the sender's, and must not disturb a working cluster.
+                (false, true) => Ok(false),
+                (true, _) => Err(founded_twice()),
+            };
         }
         // A sender without the final ID can be a member that is behind. It gets the ID with the next message.
         Ok(is_accepted)
     }
+}
+
+pub(super) fn founded_twice() -> Error {
+    let text = "the cluster was founded twice: delete the directories of the founding that has no leader, and open them again";
+    Error::Malformed(text.to_owned())
 }
 
 /// Returns a number above 0 that no other start of a replica has.

@@ -68,7 +68,7 @@ pub trait StateMachine {
         commands.iter().map(|(index, command)| self.apply(disk, *index, command)).collect()
     }
 
-    /// Returns the whole state. The initial members compare their first snapshots, so those must have equal bytes.
+    /// Returns the whole state.
     fn snapshot(&self) -> Vec<u8>;
 
     /// Replaces the whole state by a snapshot, which can come from another replica.

@@ -2,8 +2,9 @@
 
 use raft::{EntryId, Message, MessageType, NodeId};
 
+use super::identity::founded_twice;
 use super::state::Standing;
-use super::wire::{self, Body, Election, Packet};
+use super::wire::{self, Body, Packet};
 use super::{Replica, broken};
 use crate::{Error, StateMachine};
 
@@ -12,23 +13,21 @@ impl<M: StateMachine> Replica<M> {
         if !self.state.identity.accepts(packet.identity)? {
             return Ok(());
         }
+        // A log from before cluster IDs, or from before its first election, may contradict a new cluster's log.
+        let has_own_log = !self.state.identity.is_final && self.state.standing != Standing::Lost;
+        if has_own_log && packet.identity.is_founding {
+            return Err(founded_twice());
+        }
         self.adopt_identity(&packet);
         self.note_sender(packet.from, packet.nonce, packet.is_current);
         match packet.body {
-            Body::Raft(message, election) => self.on_raft_message(message, election),
-            Body::Hello { round, checksum } => {
-                self.on_hello(packet.from, packet.nonce, round, checksum)
-            }
-            Body::Welcome { nonce, round } if nonce == self.nonce => {
-                self.on_welcome(packet.from, packet.nonce, round)
-            }
+            Body::Raft(message, committed) => self.on_raft_message(message, committed),
             Body::Rejoin => self.on_rejoin(packet.from, packet.nonce),
             Body::Admit { nonce, term, index } if nonce == self.nonce => {
-                self.state.identity.founders = packet.identity.founders;
-                self.on_admit(packet.from, term, index)
+                self.on_admit(packet.from, packet.identity, term, index)
             }
             // It is for an earlier start of this replica.
-            Body::Welcome { .. } | Body::Admit { .. } => Ok(()),
+            Body::Admit { .. } => Ok(()),
         }
     }
 
@@ -36,7 +35,7 @@ impl<M: StateMachine> Replica<M> {
         let is_from_leader = match &packet.body {
             Body::Raft(message, _) => is_from_leader(message) && message.term >= self.term(),
             Body::Admit { term, .. } => *term >= self.term(),
-            Body::Hello { .. } | Body::Welcome { .. } | Body::Rejoin => false,
+            Body::Rejoin => false,
         };
         let identity = &mut self.state.identity;
         if !identity.is_final && (packet.identity.is_final || is_from_leader) {
@@ -44,22 +43,15 @@ impl<M: StateMachine> Replica<M> {
             // One stray message must not bind an empty replica to another cluster for good.
             identity.is_final = packet.identity.is_final && self.state.standing != Standing::Lost;
         }
+        if is_from_leader {
+            identity.is_founding &= packet.identity.is_founding;
+        }
     }
 
-    fn on_raft_message(&mut self, mut message: Message, election: Election) -> Result<(), Error> {
-        if self.state.standing != Standing::Current && is_vote_request(&message) {
-            if election.needs_lost_vote {
-                // Raft gets no ticks here, so its leader's lease would never end.
-                self.input(raft::RawNode::forget_leader)?;
-                return self.step(message);
-            }
-            if let Some(founding) = self.founding() {
-                founding.hold(message);
-            }
-            return Ok(());
-        }
+    fn on_raft_message(&mut self, mut message: Message, committed: EntryId) -> Result<(), Error> {
         // The target of a transfer may have lost its log since the leader chose it.
-        if self.state.standing != Standing::Current && message.msg_type == MessageType::TimeoutNow {
+        let is_election = is_vote_request(&message) || message.msg_type == MessageType::TimeoutNow;
+        if self.is_catching_up() && is_election {
             return Ok(());
         }
         // Raft rejects a lower term, which deposes that leader.
@@ -74,10 +66,10 @@ impl<M: StateMachine> Replica<M> {
         if is_heartbeat && self.node.log().term(message.commit) != Ok(message.term) {
             message.commit = 0;
         }
-        // A removed leader may be the only replica with the commit index of its removal. Without that index, the others
-        // need its vote, which it refuses if its log is longer.
-        if election.committed.index > 0 {
-            self.input(|node| node.report_committed(election.committed))?;
+        // The replica with the longest log may be unable to campaign. A removed leader may be the only replica with the
+        // commit index of its removal, and a new voter may lack the commit index of its promotion.
+        if committed.index > 0 {
+            self.input(|node| node.report_committed(committed))?;
         }
         self.step(message)
     }
@@ -91,18 +83,15 @@ impl<M: StateMachine> Replica<M> {
     }
 
     pub(super) fn send(&mut self, message: Message) -> Result<(), Error> {
-        let mut election = Election::default();
-        if is_vote_request(&message) {
-            election.needs_lost_vote = self.needs_lost_vote(message.to)?;
-        }
-        if matches!(message.msg_type, MessageType::PreVoteResp | MessageType::VoteResp)
-            && message.reject
-        {
+        let is_response =
+            matches!(message.msg_type, MessageType::PreVoteResp | MessageType::VoteResp);
+        let mut committed = EntryId::default();
+        if is_vote_request(&message) || is_response && message.reject {
             let log = self.node.log();
             let index = log.committed();
-            election.committed = EntryId { term: log.term(index).map_err(broken)?, index };
+            committed = EntryId { term: log.term(index).map_err(broken)?, index };
         }
-        self.send_body(message.to, Body::Raft(message, election));
+        self.send_body(message.to, Body::Raft(message, committed));
         Ok(())
     }
 

@@ -8,6 +8,7 @@ mod directory;
 mod founding;
 mod identity;
 pub(crate) mod machine;
+mod members;
 mod messages;
 pub(crate) mod output;
 mod peers;
@@ -21,12 +22,8 @@ mod tests;
 mod transfer;
 mod wire;
 
-use raft::{
-    ConfChange, ConfChangeType, ConfState, MemoryStorage, NodeId, Proposed, RawNode, Role, Snapshot,
-};
+use raft::{ConfState, MemoryStorage, NodeId, RawNode, Role};
 
-use self::config::{MEMBERS_MAX, check_id};
-use self::founding::Founding;
 use self::peers::Peers;
 use self::requests::Requests;
 use self::state::{Standing, State, StateFile};
@@ -43,7 +40,7 @@ type Node = RawNode<MemoryStorage, ElectionTimeouts>;
 /// It has no threads, clock or sockets. Pass it [ticks](Replica::tick), [messages](Replica::receive) and
 /// [requests](Replica::propose), and then call [`work`](Replica::work). That call writes the disk, and only then returns
 /// the messages to send and the requests that have ended. The [crate's front page](crate#replicate-your-state) has a
-/// cluster of three.
+/// cluster of three. [`found`](Replica::found) creates a cluster once, and [`open`](Replica::open) starts each replica.
 ///
 /// Only the leader takes requests. Each request gets a number, which its [`Event`] repeats. The numbers ascend, and start
 /// again after each [`open`](Replica::open).
@@ -57,6 +54,9 @@ type Node = RawNode<MemoryStorage, ElectionTimeouts>;
 /// }
 ///
 /// let mut disk = Disk::new();
+/// let initial = Store::open(&mut disk, "/db")?;
+/// Replica::found(&mut disk, "/log", &ReplicaConfig::new(1, &[1]), &initial)?;
+///
 /// let mut replica = start(&mut disk)?;
 /// replica.propose(Store::write_command(&[Change::put("greeting", "hello")]))?;
 /// assert_eq!(replica.work(&mut disk)?.events.len(), 1);
@@ -75,9 +75,6 @@ pub struct Replica<M: StateMachine> {
     state: State,
     state_file: StateFile,
     machine: M,
-    founding: Option<Founding>,
-    /// The initial snapshot, from the founding until the next `work`.
-    unsaved_snapshot: Option<Snapshot>,
     peers: Peers,
     requests: Requests,
     transfer: Option<Transfer>,
@@ -100,22 +97,19 @@ impl<M: StateMachine> Replica<M> {
         self.check_running()?;
         // Without ticks, Raft never campaigns.
         if self.is_catching_up() {
-            if let Some(founding) = self.founding() {
-                founding.tick();
-            }
             return Ok(());
         }
         self.input(RawNode::tick)?;
+        self.peers.tick(self.config.election_ticks);
         self.tick_transfer();
         self.tick_snapshots()
     }
 
     /// Takes a message from the [`Output`] of another replica.
     ///
-    /// These are [`Error::Malformed`] and change nothing: damaged bytes, a message for another replica or from another
-    /// cluster, and a message from an initial member with another initial state. Until a leader has reached this replica
-    /// with a committed entry, only the list of initial members tells clusters apart. The network must keep out forged
-    /// messages.
+    /// These are [`Error::Malformed`] and change nothing: damaged bytes, and a message for another replica or from another
+    /// cluster. Until a leader has admitted this replica, only the list of initial members tells clusters apart. The network
+    /// must keep out forged messages.
     pub fn receive(&mut self, message: &[u8]) -> Result<(), Error> {
         let packet = wire::decode(message)?;
         if packet.to != self.id() {
@@ -147,42 +141,6 @@ impl<M: StateMachine> Replica<M> {
         Ok(request)
     }
 
-    /// Adds a voter, or promotes a learner. It ends with [`Event::MembersChanged`] or [`Event::Interrupted`]. Only one
-    /// change of members can be unfinished. A change is also [`Error::Busy`] while the leader knows of no majority of the
-    /// voters, or of the voters that would remain, that has [caught up](Replica::is_catching_up).
-    ///
-    /// The new voter counts toward the quorum at once. To keep the cluster available, add it as a learner first, and
-    /// promote it when its [`replicated_index`](Replica::replicated_index) is near the leader's applied index.
-    ///
-    /// ```
-    /// use quorarium_core::{Disk, Event, Replica, ReplicaConfig, Store};
-    ///
-    /// let disk = &mut Disk::new();
-    /// let store = Store::open(disk, "/db")?;
-    /// let mut replica = Replica::open(disk, "/log", &ReplicaConfig::new(1, &[1]), store)?;
-    /// let request = replica.add_learner(2)?;
-    /// assert_eq!(replica.work(disk)?.events, [Event::MembersChanged(request)]);
-    /// // Start replica 2 with `ReplicaConfig::new(2, &[])`. It receives a snapshot.
-    /// replica.add_voter(2)?;
-    /// let _ = replica.work(disk)?;
-    /// assert_eq!(replica.members().voters, [1, 2]);
-    /// # Ok::<(), quorarium_core::Error>(())
-    /// ```
-    pub fn add_voter(&mut self, id: NodeId) -> Result<u64, Error> {
-        self.change_members(ConfChangeType::AddNode, id)
-    }
-
-    /// Like [`Replica::add_voter`], for a member that receives the log but does not vote. It demotes a voter.
-    pub fn add_learner(&mut self, id: NodeId) -> Result<u64, Error> {
-        self.change_members(ConfChangeType::AddLearnerNode, id)
-    }
-
-    /// Like [`Replica::add_voter`], but removes a member. A leader that removes itself steps down. Keep it running until
-    /// there is a new leader, because the others may still need its vote. [`Replica::transfer_leadership`] avoids that wait.
-    pub fn remove_member(&mut self, id: NodeId) -> Result<u64, Error> {
-        self.change_members(ConfChangeType::RemoveNode, id)
-    }
-
     /// Makes the next [`work`](Replica::work) take a snapshot, and drop all applied entries. A follower that lacks one of
     /// them then receives the snapshot. An automatic snapshot keeps the entries since the snapshot before it.
     pub fn compact(&mut self) {
@@ -199,16 +157,16 @@ impl<M: StateMachine> Replica<M> {
         self.config.id
     }
 
-    /// The leader, as far as this replica knows.
+    /// The leader, as far as this replica knows. A new cluster has none until all initial members have joined.
     pub fn leader(&self) -> Option<NodeId> {
-        Some(self.node.basic_status().soft_state.lead).filter(|id| *id != raft::NONE)
+        let leader = self.node.basic_status().soft_state.lead;
+        (leader != raft::NONE && !self.state.identity.is_founding).then_some(leader)
     }
 
     /// Whether this replica neither votes nor campaigns, because its log is new, was gone or was damaged.
     ///
     /// That ends, also across restarts, only when it has caught up with a leader that a majority of the voters confirms
-    /// without it. In a new cluster, it ends when all initial members have responded. As an exception, the last added voter
-    /// gives the deciding vote to a candidate that has exactly half of the votes.
+    /// without it.
     pub fn is_catching_up(&self) -> bool {
         self.state.standing != Standing::Current
     }
@@ -239,45 +197,12 @@ impl<M: StateMachine> Replica<M> {
         &self.repairs
     }
 
-    fn change_members(&mut self, change_type: ConfChangeType, id: NodeId) -> Result<u64, Error> {
-        check_id(id)?;
-        let request = self.admit()?;
-        let is_last = change_type != ConfChangeType::AddNode && self.members().voters == [id];
-        require(!is_last, "a cluster needs a voter")?;
-        let is_member = self.node.progress(id).is_some();
-        require(
-            is_member || change_type != ConfChangeType::RemoveNode,
-            format_args!("{id} is not a member"),
-        )?;
-        let has_room = self.node.members().count() < MEMBERS_MAX || is_member;
-        require(has_room, "a cluster has at most 100 members")?;
-        if !self.keeps_a_current_majority(change_type, id) {
-            return Err(Error::Busy);
-        }
-        let change = ConfChange { change_type, node_id: id, ..ConfChange::default() };
-        if self.input(|node| node.propose_conf_change(change))? != Proposed::Appended {
-            return Err(Error::Busy);
-        }
-        self.requests.add_proposal(request, self.node.log().last_index());
-        Ok(request)
-    }
-
-    /// Voters that have not caught up cannot elect a leader, and without a leader they never catch up. An added voter may
-    /// leave exactly half, because it breaks the tie (`rejoin.rs`).
-    fn keeps_a_current_majority(&self, change_type: ConfChangeType, id: NodeId) -> bool {
-        let has_majority = |voters: &[NodeId]| self.count_current(voters) * 2 > voters.len();
-        let voters = self.members().voters;
-        let remaining: Vec<NodeId> = voters.iter().copied().filter(|it| *it != id).collect();
-        has_majority(&voters)
-            && (change_type == ConfChangeType::AddNode || has_majority(&remaining))
-    }
-
     fn admit(&mut self) -> Result<u64, Error> {
         self.check_running()?;
         // The replica may have lost and won an election since its last `work`.
         self.interrupt_requests();
-        let term = self.leading_term().ok_or_else(|| Error::NotLeader(self.leader()))?;
-        self.requests.admit(term)
+        let term = self.leading_term().filter(|_| !self.state.identity.is_founding);
+        self.requests.admit(term.ok_or_else(|| Error::NotLeader(self.leader()))?)
     }
 
     fn interrupt_requests(&mut self) {
@@ -298,6 +223,12 @@ impl<M: StateMachine> Replica<M> {
     fn leading_term(&self) -> Option<u64> {
         let status = self.node.basic_status();
         (status.soft_state.role == Role::Leader).then_some(status.hard_state.term)
+    }
+
+    /// Whether this replica is the only voter, and may vote.
+    fn is_alone(&self) -> bool {
+        let voters = &self.node.config().voters.incoming;
+        voters.len() == 1 && voters.contains(self.id()) && !self.is_catching_up()
     }
 
     fn check_running(&self) -> Result<(), Error> {

@@ -9,8 +9,9 @@ use raft::NodeId;
 ///
 /// let disk = &mut Disk::new();
 /// let store = Store::open(disk, "/db")?;
-/// let mut replica = Replica::open(disk, "/log", &ReplicaConfig::new(1, &[1, 2]), store)?;
-/// (0..20).try_for_each(|_| replica.tick())?;
+/// let config = ReplicaConfig::new(1, &[1, 2]);
+/// Replica::found(disk, "/log", &config, &store)?;
+/// let mut replica = Replica::open(disk, "/log", &config, store)?;
 /// let (to, _bytes) = replica.work(disk)?.messages.remove(0);
 /// assert_eq!(to, 2, "it looks for the other initial member");
 /// # Ok::<(), quorarium_core::Error>(())
@@ -34,7 +35,9 @@ pub struct Output<Response> {
 ///
 /// let disk = &mut Disk::new();
 /// let store = Store::open(disk, "/db")?;
-/// let mut replica = Replica::open(disk, "/log", &ReplicaConfig::new(1, &[1]), store)?;
+/// let config = ReplicaConfig::new(1, &[1]);
+/// Replica::found(disk, "/log", &config, &store)?;
+/// let mut replica = Replica::open(disk, "/log", &config, store)?;
 /// let read = replica.read()?;
 /// assert_eq!(replica.work(disk)?.events, [Event::Readable(read)]);
 /// assert_eq!(replica.machine().get("greeting"), None);
@@ -50,7 +53,8 @@ pub enum Event<Response> {
     /// The state machine has every command that was applied anywhere before the read. Read it now.
     Readable(u64),
     /// The replica is no longer the leader. The next leader may still commit the request, so a retry can apply a command
-    /// twice. For a transfer of leadership, the target has not become the leader in time.
+    /// twice. For a transfer of leadership, the target has not become the leader in time. A request to add a voter also
+    /// ends like this if a later request removes the member, or keeps it a learner.
     Interrupted(u64),
     /// The target of [`Replica::transfer_leadership`](crate::Replica::transfer_leadership) is the leader.
     LeadershipTransferred(u64),

@@ -15,8 +15,9 @@ pub(super) struct Peer {
     pub(super) id: NodeId,
     /// The nonce in its last message, or 0. Raft's match index comes only from messages with this nonce.
     pub(super) nonce: u64,
-    /// Whether it had caught up when it sent that message.
+    /// Whether it had caught up when it sent that message, and that was within an election timeout.
     pub(super) is_current: bool,
+    silent_ticks: u32,
     pub(super) barrier: Option<Barrier>,
     /// The ticks since the last snapshot was sent, and the snapshots that have had no response in time.
     snapshot_ticks: u32,
@@ -40,6 +41,14 @@ impl Peers {
         &mut self.0[at]
     }
 
+    /// A member that stays silent may have lost its disk.
+    pub(super) fn tick(&mut self, election_ticks: u32) {
+        for peer in &mut self.0 {
+            peer.silent_ticks = peer.silent_ticks.saturating_add(1);
+            peer.is_current &= peer.silent_ticks <= election_ticks;
+        }
+    }
+
     pub(super) fn retain(&mut self, is_member: impl Fn(NodeId) -> bool) {
         self.0.retain(|peer| is_member(peer.id));
     }
@@ -52,6 +61,7 @@ impl<M: StateMachine> Replica<M> {
         }
         let peer = self.peers.get_mut(id);
         peer.is_current = is_current;
+        peer.silent_ticks = 0;
         let before = std::mem::replace(&mut peer.nonce, nonce);
         // The member has restarted, perhaps without its log. Nonces have no order, so a late message also ends up here.
         if before != 0 && before != nonce {

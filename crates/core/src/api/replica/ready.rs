@@ -9,7 +9,7 @@
 
 use raft::{AnyConfChange, Entry, EntryType, Ready, Snapshot};
 
-use super::state::{Standing, State};
+use super::state::State;
 use super::{Replica, broken};
 use crate::api::error::require;
 use crate::{Disk, Error, Event, Output, StateMachine};
@@ -74,6 +74,7 @@ impl<M: StateMachine> Replica<M> {
     ///
     /// let mut db = IndexedDb::open("replica-1").await?;
     /// let store = Store::open(db.disk(), "/db")?;
+    /// // An earlier visit has called `Replica::found`.
     /// let mut replica = Replica::open(db.disk(), "/log", &ReplicaConfig::new(1, &[1]), store)?;
     /// replica.propose(Store::write_command(&[Change::put("greeting", "hello")]))?;
     /// let output = replica.work_and_flush(&mut db).await?;
@@ -99,17 +100,16 @@ impl<M: StateMachine> Replica<M> {
         self.has_failed = true;
         // Even without a `Ready`, a replica must notice that its disk has crashed.
         self.wal.save(disk, &[], None)?;
-        if let Some(initial) = self.unsaved_snapshot.take() {
-            self.wal.save_snapshot(disk, &initial)?;
-        }
-        self.send_due_hellos();
-        while self.node.has_ready() {
+        while self.node.has_ready() || self.advance_promotions()? {
             let ready = self.node.ready().map_err(broken)?;
             self.handle(disk, &ready)?;
             self.node.advance().map_err(broken)?;
             self.state.identity.is_final |= self.has_own_commit();
+            self.end_founding();
+            self.finish_catching_up();
             ready.messages.into_iter().try_for_each(|message| self.send(message))?;
         }
+        self.finish_catching_up();
         self.snapshot_and_compact(disk)?;
         self.admit_replicas()?;
         self.save_state(disk)?;
@@ -127,10 +127,6 @@ impl<M: StateMachine> Replica<M> {
         self.act_too_early(disk, ready)?;
         if self.state.identity.cluster == 0 && self.leading_term().is_some() {
             self.state.identity.cluster = self.nonce;
-        }
-        // A snapshot does not show the last change of voters.
-        if ready.snapshot.is_some() {
-            self.state.newest_voter = raft::NONE;
         }
         self.save_state_ahead_of_log(disk)?;
         if let Some(snapshot) = &ready.snapshot {
@@ -172,6 +168,9 @@ impl<M: StateMachine> Replica<M> {
             } else if is_command(entry) {
                 let applied = request.zip(responses.next());
                 self.output.events.extend(applied.map(|(request, it)| Event::Applied(request, it)));
+            } else {
+                // The last step of a promotion is an empty entry.
+                self.output.events.extend(request.map(Event::MembersChanged));
             }
             self.snapshots.log_bytes += entry.data.len() as u64 + ENTRY_OVERHEAD_BYTES;
             self.applied = entry.index;
@@ -182,17 +181,13 @@ impl<M: StateMachine> Replica<M> {
     fn apply_change(&mut self, entry: &Entry) -> Result<(), Error> {
         let before = self.members();
         let change = AnyConfChange::of_entry(entry).map_err(broken)?;
-        let voters = self.node.apply_conf_change(change).map_err(broken)?.voters;
+        let members = self.node.apply_conf_change(change).map_err(broken)?;
         self.last_index_at_change = self.node.log().last_index();
         // A new member accepts only a snapshot that lists it.
-        self.snapshots.is_requested = true;
-        if voters != before.voters {
-            let added = voters.iter().find(|id| !before.voters.contains(id));
-            self.state.newest_voter = added.copied().unwrap_or(raft::NONE);
-        }
+        self.snapshots.is_requested |= members != before;
         self.peers.retain(|id| self.node.progress(id).is_some());
         // Raft confirms a read only on a heartbeat's response, and the only voter may never get another.
-        if voters == [self.id()] && self.has_own_commit() {
+        if members.voters == [self.id()] && self.has_own_commit() {
             self.requests.confirm_all_reads(self.node.log().committed());
         }
         Ok(())
@@ -204,7 +199,6 @@ impl<M: StateMachine> Replica<M> {
         if self.snapshots.take_due(self.applied) {
             // The entries do not name the initial members, so a new member must never start from entry 1.
             dropped = self.snapshots.index.max(1);
-            self.save_state_ahead_of_log(disk)?;
             let (members, data) = (Some(self.members()), self.machine.snapshot());
             let snapshot = self
                 .node
@@ -223,19 +217,15 @@ impl<M: StateMachine> Replica<M> {
         Ok(())
     }
 
-    /// Saves what the log's next records depend on: the cluster ID of their leader, and the result of the changes that a
-    /// snapshot replaces.
+    /// Saves what the log's next records depend on: the identity of their leader.
     fn save_state_ahead_of_log(&mut self, disk: &mut Disk) -> Result<(), Error> {
-        let State { identity, newest_voter, .. } = self.state;
-        self.state_file.save(disk, State { identity, newest_voter, ..self.state_file.saved() })
+        let identity = self.state.identity;
+        self.state_file.save(disk, State { identity, ..self.state_file.saved() })
     }
 
     /// Saves the whole state. The standing depends on the term and the entries, so the log must be saved.
     fn save_state(&mut self, disk: &mut Disk) -> Result<(), Error> {
-        self.finish_catching_up();
-        let voters = &self.node.config().voters.incoming;
-        let is_alone = voters.len() == 1 && voters.contains(self.id());
-        self.state.is_only_voter = is_alone && self.state.standing == Standing::Current;
+        self.state.is_only_voter = self.is_alone() && !self.state.identity.is_founding;
         self.state.log_end = self.wal.end();
         self.state_file.save(disk, self.state)
     }

@@ -14,18 +14,14 @@
 //! - A candidate that holds a forgotten vote lacks the barrier, and can no longer win.
 //! - Each forgotten acknowledgment is for an entry before the barrier, and the replica has those before it votes.
 //!
-//! # Half of the voters
-//!
-//! A new voter that makes the number of voters even raises the quorum, which the others may then lack: one voter adds a
-//! second, or two of three add a fourth. Half of the voters are then a majority of the previous voters, so they
-//! include a member of every quorum, old or new. They may therefore admit the newest voter, and it may give their
-//! candidate the last vote. A pending change of members ends this, because its quorums are different again.
+//! Every quorum of two voters includes the leader, so it admits the other voter without a commit.
 
-use raft::{EntryType, Message, MessageType, NodeId};
+use raft::{Message, MessageType, NodeId};
 
+use super::Replica;
+use super::identity::Identity;
 use super::state::Standing;
 use super::wire::Body;
-use super::{Replica, broken};
 use crate::{Error, StateMachine};
 
 /// The entry that a leader has appended for one start of a lost replica.
@@ -85,31 +81,13 @@ impl<M: StateMachine> Replica<M> {
             return Ok(true);
         }
         let voters = self.members().voters;
-        let has_barrier = |voter: &&NodeId| self.replicated_index(**voter) >= Some(index);
-        let has_half = voters.iter().filter(has_barrier).count() * 2 >= voters.len();
-        // Once both of two voters have an entry from after their last change, no earlier quorum can act any more.
-        let is_settled_pair =
-            voters.len() == 2 && committed > self.last_index_at_change && self.has_own_commit();
-        let half_is_enough = is_settled_pair || self.is_tie_breaker(id);
-        Ok(has_half && half_is_enough && !self.has_pending_change()?)
+        let is_pair = voters.len() == 2 && voters.contains(&id);
+        // Once both voters have an entry from after their last change, no earlier quorum can act any more.
+        let is_settled = committed > self.last_index_at_change && self.has_own_commit();
+        Ok(is_pair && is_settled && !self.has_pending_change()?)
     }
 
-    /// Whether a candidate may ask this voter for its vote even if it is lost.
-    pub(super) fn needs_lost_vote(&self, id: NodeId) -> Result<bool, Error> {
-        Ok(self.is_tie_breaker(id) && !self.has_pending_change()?)
-    }
-
-    fn is_tie_breaker(&self, id: NodeId) -> bool {
-        self.state.newest_voter == id && self.members().voters.len().is_multiple_of(2)
-    }
-
-    fn has_pending_change(&self) -> Result<bool, Error> {
-        let log = self.node.log();
-        let unapplied = log.entries(self.applied + 1, log.last_index() + 1, raft::NO_LIMIT);
-        Ok(unapplied.map_err(broken)?.iter().any(|entry| entry.entry_type != EntryType::Normal))
-    }
-
-    pub(super) fn on_admit(&mut self, leader: NodeId, term: u64, index: u64) -> Result<(), Error> {
+    pub(super) fn on_admit(&mut self, leader: NodeId, identity: Identity, term: u64, index: u64) -> Result<(), Error> {
         if self.state.standing != Standing::Lost || term < self.term() {
             return Ok(());
         }
@@ -117,6 +95,7 @@ impl<M: StateMachine> Replica<M> {
         let heartbeat = Message::new(MessageType::Heartbeat);
         self.step(Message { from: leader, to: self.id(), term, ..heartbeat })?;
         self.state.standing = Standing::CatchingUp(index);
+        self.state.identity = identity;
         Ok(())
     }
 

@@ -2,14 +2,23 @@
 
 use std::collections::VecDeque;
 
-use raft::{Entry, EntryId, ReadState};
+use raft::{Entry, EntryId, NodeId, ReadState};
 
 use crate::Error;
 
 /// More unfinished requests are [`Error::Busy`]. Raft compares each read with all waiting reads.
 const REQUESTS_MAX: usize = 10_000;
 
-/// Both queues are in the order of their request numbers, and Raft answers them in that order.
+/// A request to add a voter, before its last step. `members.rs` has the steps.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Promotion {
+    pub(super) request: u64,
+    pub(super) id: NodeId,
+    /// The entry that the member must save first.
+    pub(super) index: u64,
+}
+
+/// Proposals are in the order of their entries, and reads in the order of their numbers. Raft answers them in that order.
 #[derive(Debug, Default)]
 pub(super) struct Requests {
     last: u64,
@@ -18,6 +27,7 @@ pub(super) struct Requests {
     proposals: VecDeque<(u64, EntryId)>,
     /// Each read has its index once a quorum has confirmed the leader.
     reads: VecDeque<(u64, Option<u64>)>,
+    promotions: Vec<Promotion>,
 }
 
 impl Requests {
@@ -36,6 +46,20 @@ impl Requests {
 
     pub(super) fn add_read(&mut self, request: u64) {
         self.reads.push_back((request, None));
+    }
+
+    pub(super) fn add_promotion(&mut self, promotion: Promotion) {
+        self.promotions.push(promotion);
+    }
+
+    pub(super) fn promotions(&self) -> &[Promotion] {
+        &self.promotions
+    }
+
+    /// Removes the request to make this member a voter.
+    pub(super) fn take_promotion(&mut self, id: NodeId) -> Option<u64> {
+        let at = self.promotions.iter().position(|promotion| promotion.id == id)?;
+        Some(self.promotions.remove(at).request)
     }
 
     /// Removes the request that has proposed this entry. Another leader's entry at its index has another term.
@@ -69,6 +93,8 @@ impl Requests {
             return Vec::new();
         }
         let proposals = self.proposals.drain(..).map(|(request, _)| request);
-        proposals.chain(self.reads.drain(..).map(|(request, _)| request)).collect()
+        let reads = self.reads.drain(..).map(|(request, _)| request);
+        let promotions = self.promotions.drain(..).map(|promotion| promotion.request);
+        proposals.chain(reads).chain(promotions).collect()
     }
 }

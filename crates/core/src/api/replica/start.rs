@@ -2,8 +2,7 @@
 
 use raft::{ConfState, HardState, MemoryStorage, RawNode, Snapshot, Storage as _, StorageError};
 
-use super::directory::{self, snapshot_of};
-use super::founding::{FOUNDING_TERM, Founding};
+use super::directory;
 use super::identity::random_nonce;
 use super::peers::Peers;
 use super::ready::Snapshots;
@@ -13,11 +12,12 @@ use super::{Node, Replica, broken};
 use crate::{Disk, ElectionTimeouts, Error, Output, Recovered, ReplicaConfig, StateMachine};
 
 impl<M: StateMachine> Replica<M> {
-    /// Recovers the replica in a directory, or creates it. The directory has a [`Wal`](crate::Wal), and the files `id`
-    /// and `replica.state`.
+    /// Recovers the replica in a directory. The directory has a [`Wal`](crate::Wal), and the files `id` and
+    /// `replica.state`. **It never starts a cluster:** in an empty directory, the replica waits for a leader that has it as a
+    /// member. A new cluster needs [`Replica::found`].
     ///
-    /// Pass `machine` in its initial state, or as it was opened from the disk. The call restores the last snapshot,
-    /// which in a new cluster is that initial state. It then applies the commands that this replica knew to be committed.
+    /// Pass `machine` in its initial state, or as it was opened from the disk. The call restores the last snapshot, and
+    /// then applies the commands that this replica knew to be committed.
     /// The only voter of a cluster is its leader at once.
     ///
     /// If the log is gone or damaged, the replica keeps what is intact, and [catches up](Replica::is_catching_up) with
@@ -34,7 +34,6 @@ impl<M: StateMachine> Replica<M> {
         let (wal, recovered, state_file) =
             disk.undo_on_error(|disk| directory::open(disk, directory, config, &machine))?;
         let state = state_file.saved();
-        let founding = founding(&recovered, config, &machine);
         let Recovered { snapshot, entries, hard_state, repairs } = recovered;
         let stored = machine.applied_index();
         if state.standing == Standing::Current && stored > hard_state.commit {
@@ -45,7 +44,9 @@ impl<M: StateMachine> Replica<M> {
         }
         let mut snapshots = Snapshots::every(config.snapshot_bytes);
         let mut storage = if let Some(snapshot) = snapshot {
-            if stored < snapshot.metadata.index {
+            // A power cut may have kept the leader's snapshot from replacing a state that is not from this cluster.
+            let may_be_foreign = matches!(state.standing, Standing::CatchingUp(_));
+            if stored < snapshot.metadata.index || may_be_foreign {
                 machine.restore(disk, &snapshot.data)?;
             }
             snapshots.note(&snapshot);
@@ -66,8 +67,6 @@ impl<M: StateMachine> Replica<M> {
             state,
             state_file,
             machine,
-            founding,
-            unsaved_snapshot: None,
             peers: Peers::default(),
             requests: Requests::default(),
             transfer: None,
@@ -80,9 +79,8 @@ impl<M: StateMachine> Replica<M> {
             #[cfg(test)]
             bug: None,
         };
-        replica.found_if_welcomed()?;
         replica.drain(disk)?;
-        if replica.state.is_only_voter {
+        if replica.is_alone() {
             replica.input(RawNode::campaign)?;
             replica.drain(disk)?;
         }
@@ -90,21 +88,7 @@ impl<M: StateMachine> Replica<M> {
     }
 }
 
-/// Returns `None` unless this is a founder whose log has no trace of an election.
-fn founding(
-    log: &Recovered,
-    config: &ReplicaConfig,
-    machine: &impl StateMachine,
-) -> Option<Founding> {
-    if log.hard_state.term > FOUNDING_TERM || !log.entries.is_empty() {
-        return None;
-    }
-    let founders = &config.initial_members;
-    let new = || (!founders.is_empty()).then(|| snapshot_of(machine, founders, FOUNDING_TERM));
-    log.snapshot.clone().or_else(new).map(Founding::of)
-}
-
-pub(super) fn storage_of(
+fn storage_of(
     snapshot: Snapshot,
     hard_state: HardState,
 ) -> Result<MemoryStorage, StorageError> {
@@ -115,7 +99,7 @@ pub(super) fn storage_of(
 }
 
 /// The state machine must have applied the storage's snapshot.
-pub(super) fn new_node(config: &ReplicaConfig, storage: MemoryStorage) -> Result<Node, Error> {
+fn new_node(config: &ReplicaConfig, storage: MemoryStorage) -> Result<Node, Error> {
     let applied = storage.first_index().map_err(broken)? - 1;
     RawNode::new(config.for_raft(applied), storage, ElectionTimeouts::new(config.id))
         .map_err(broken)

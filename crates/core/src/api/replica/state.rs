@@ -1,13 +1,13 @@
 //! What a replica stores beside its log, in the file `replica.state`.
 //!
 //! ```text
-//! u64 LE  version, 1
+//! u64 LE  version, 2
 //! u64 LE  checksum of the founders' IDs, or 0
 //! u64 LE  cluster ID, or 0
 //! u64 LE  1 if the cluster ID is final
 //! u64 LE  standing: 0 for `Current`, 2^64 - 1 for `Lost`, or else the index of `CatchingUp`
-//! u64 LE  ID of the newest voter, or 0
-//! u64 LE  1 if this replica is the only voter
+//! u64 LE  1 if the cluster is being founded; version 1 has a voter's ID here, which is ignored
+//! u64 LE  1 if this replica is the only voter of a founded cluster
 //! u64 LE  sequence number of the log's last segment
 //! u64 LE  end of the records in that segment
 //! u32 LE  CRC-32C of all that
@@ -16,13 +16,12 @@
 //! The file fits in a sector, so a power cut cannot tear an update.
 
 use paged::checksum::crc32c;
-use raft::NodeId;
 
 use super::identity::Identity;
 use crate::api::space;
 use crate::{Disk, Error};
 
-const VERSION: u64 = 1;
+const VERSION: u64 = 2;
 const FILE_BYTES: u64 = 9 * 8 + 4;
 
 /// Whether the log has every entry, term and vote that this replica has ever saved. `rejoin.rs` has the transitions.
@@ -40,8 +39,6 @@ pub(super) enum Standing {
 pub(super) struct State {
     pub(super) identity: Identity,
     pub(super) standing: Standing,
-    /// The voter that the last change of voters has added, or `raft::NONE`.
-    pub(super) newest_voter: NodeId,
     pub(super) is_only_voter: bool,
     /// Where the log ended before the replica last released a message or an event. A power cut can only tear later
     /// records, so a log that ends earlier is damaged.
@@ -117,7 +114,7 @@ impl State {
             self.identity.cluster,
             self.identity.is_final.into(),
             standing,
-            self.newest_voter,
+            self.identity.is_founding.into(),
             self.is_only_voter.into(),
             self.log_end.0,
             self.log_end.1,
@@ -129,20 +126,20 @@ impl State {
     fn decode(bytes: &[u8]) -> Option<State> {
         let (body, crc) = bytes.split_last_chunk()?;
         let words = <[[u8; 8]; 9]>::try_from(body.as_chunks().0).ok()?.map(u64::from_le_bytes);
-        let [version, founders, cluster, is_final, standing, newest_voter, is_only_voter, end @ ..] =
+        let [version, founders, cluster, is_final, standing, is_founding, is_only_voter, end @ ..] =
             words;
-        if crc32c(body).to_le_bytes() != *crc || version != VERSION {
+        if crc32c(body).to_le_bytes() != *crc || !(1..=VERSION).contains(&version) {
             return None;
         }
         let founders = founders.try_into().ok()?;
+        let is_founding = version > 1 && is_founding == 1;
         Some(State {
-            identity: Identity { founders, cluster, is_final: is_final == 1 },
+            identity: Identity { founders, cluster, is_final: is_final == 1, is_founding },
             standing: match standing {
                 0 => Standing::Current,
                 u64::MAX => Standing::Lost,
                 index => Standing::CatchingUp(index),
             },
-            newest_voter,
             is_only_voter: is_only_voter == 1,
             log_end: end.into(),
         })
@@ -156,13 +153,12 @@ mod tests {
     #[test]
     fn file_has_the_drawn_format_and_notices_each_flipped_bit() {
         let state = State {
-            identity: Identity { founders: 2, cluster: 3, is_final: true },
+            identity: Identity { founders: 2, cluster: 3, is_final: true, is_founding: true },
             standing: Standing::CatchingUp(4),
-            newest_voter: 5,
             is_only_voter: false,
             log_end: (6, 7),
         };
-        let mut bytes = [1_u64, 2, 3, 1, 4, 5, 0, 6, 7].map(u64::to_le_bytes).concat();
+        let mut bytes = [2_u64, 2, 3, 1, 4, 1, 0, 6, 7].map(u64::to_le_bytes).concat();
         bytes.extend(crc32c(&bytes).to_le_bytes());
         assert_eq!(state.encode(), bytes, "the stored format");
         assert_eq!(State::decode(&bytes), Some(state), "it reads back");
@@ -171,5 +167,13 @@ mod tests {
             flipped[bit / 8] ^= 1 << (bit % 8);
             assert_eq!(State::decode(&flipped), None, "bit {bit}");
         }
+    }
+
+    #[test]
+    fn newest_voter_1_in_version_1_is_not_a_founding() {
+        let mut bytes = [1_u64, 2, 3, 1, 0, 1, 0, 6, 7].map(u64::to_le_bytes).concat();
+        bytes.extend(crc32c(&bytes).to_le_bytes());
+        let identity = Identity { founders: 2, cluster: 3, is_final: true, is_founding: false };
+        assert_eq!(State::decode(&bytes).map(|it| it.identity), Some(identity), "it reads");
     }
 }

@@ -31,9 +31,7 @@ const TYPES: [MessageType; 10] = [
     MessageType::TimeoutNow,
 ];
 
-/// The types of the messages that Raft does not have.
-const HELLO: u32 = 100;
-const WELCOME: u32 = 101;
+/// The types of the messages that Raft does not have. Earlier releases have used the types 100 and 101, and the fields 26 and 27.
 const REJOIN: u32 = 102;
 const ADMIT: u32 = 103;
 
@@ -48,22 +46,13 @@ pub(super) struct Packet {
     pub(super) body: Body,
 }
 
-/// A `nonce` here repeats the recipient's nonce. `founding.rs` and `rejoin.rs` explain the messages.
+/// `rejoin.rs` explains the messages that Raft does not have.
 pub(super) enum Body {
-    Raft(Message, Election),
-    Hello { round: u64, checksum: u32 },
-    Welcome { nonce: u64, round: u64 },
+    /// A vote request and its rejection come with the sender's last committed entry.
+    Raft(Message, EntryId),
     Rejoin,
+    /// It repeats the recipient's nonce.
     Admit { nonce: u64, term: u64, index: u64 },
-}
-
-/// What a replica adds to Raft's messages about votes.
-#[derive(Clone, Copy, Default)]
-pub(super) struct Election {
-    /// In a request, whether the recipient may vote even if it has not caught up.
-    pub(super) needs_lost_vote: bool,
-    /// In a rejection, the sender's last committed entry.
-    pub(super) committed: EntryId,
 }
 
 #[derive(prost::Message)]
@@ -105,14 +94,12 @@ struct Encoded {
     is_current: bool,
     #[prost(fixed64, tag = "25")]
     recipient_nonce: u64,
-    #[prost(fixed32, tag = "26")]
-    checksum: u32,
-    #[prost(bool, tag = "27")]
-    needs_lost_vote: bool,
     #[prost(uint64, tag = "28")]
     committed_term: u64,
     #[prost(uint64, tag = "29")]
     committed_index: u64,
+    #[prost(bool, tag = "30")]
+    is_founding: bool,
 }
 
 pub(super) fn encode(packet: &Packet) -> Vec<u8> {
@@ -123,6 +110,7 @@ pub(super) fn encode(packet: &Packet) -> Vec<u8> {
         founders: packet.identity.founders,
         cluster: packet.identity.cluster,
         is_final: packet.identity.is_final,
+        is_founding: packet.identity.is_founding,
         is_current: packet.is_current,
         ..encode_body(&packet.body)
     };
@@ -136,7 +124,7 @@ pub(super) fn encode(packet: &Packet) -> Vec<u8> {
 fn encode_body(body: &Body) -> Encoded {
     let of_type = |msg_type| Encoded { msg_type, ..Encoded::default() };
     match *body {
-        Body::Raft(ref message, election) => Encoded {
+        Body::Raft(ref message, committed) => Encoded {
             term: message.term,
             log_term: message.log_term,
             index: message.index,
@@ -146,15 +134,10 @@ fn encode_body(body: &Body) -> Encoded {
             reject: message.reject,
             reject_hint: message.reject_hint,
             context: Bytes::copy_from_slice(message.context()),
-            needs_lost_vote: election.needs_lost_vote,
-            committed_term: election.committed.term,
-            committed_index: election.committed.index,
+            committed_term: committed.term,
+            committed_index: committed.index,
             ..of_type(message.msg_type as u32)
         },
-        Body::Hello { round, checksum } => Encoded { index: round, checksum, ..of_type(HELLO) },
-        Body::Welcome { nonce, round } => {
-            Encoded { recipient_nonce: nonce, index: round, ..of_type(WELCOME) }
-        }
         Body::Rejoin => of_type(REJOIN),
         Body::Admit { nonce, term, index } => {
             Encoded { recipient_nonce: nonce, term, index, ..of_type(ADMIT) }
@@ -173,11 +156,9 @@ fn parse(bytes: &[u8]) -> Result<Packet, String> {
         return Err(if checked.is_some() { "unknown version" } else { "wrong checksum" }.to_owned());
     };
     let encoded = Encoded::decode(body).map_err(|error| error.to_string())?;
-    let Encoded { from, to, nonce, founders, cluster, is_final, is_current, .. } = encoded;
-    let identity = Identity { founders, cluster, is_final };
+    let Encoded { from, to, nonce, founders, cluster, is_final, is_founding, is_current, .. } = encoded;
+    let identity = Identity { founders, cluster, is_final, is_founding };
     let body = match encoded.msg_type {
-        HELLO => Body::Hello { round: encoded.index, checksum: encoded.checksum },
-        WELCOME => Body::Welcome { nonce: encoded.recipient_nonce, round: encoded.index },
         REJOIN => Body::Rejoin,
         ADMIT => {
             Body::Admit { nonce: encoded.recipient_nonce, term: encoded.term, index: encoded.index }
@@ -211,5 +192,5 @@ fn parse_raft(encoded: Encoded) -> Result<Body, String> {
         message = message.with_snapshot(snapshot.into());
     }
     let committed = EntryId { term: encoded.committed_term, index: encoded.committed_index };
-    Ok(Body::Raft(message, Election { needs_lost_vote: encoded.needs_lost_vote, committed }))
+    Ok(Body::Raft(message, committed))
 }

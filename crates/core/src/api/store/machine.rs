@@ -53,7 +53,9 @@ impl Store {
     ///
     /// let disk = &mut Disk::new();
     /// let store = Store::open(disk, "/db")?;
-    /// let mut replica = Replica::open(disk, "/log", &ReplicaConfig::new(1, &[1]), store)?;
+    /// let config = ReplicaConfig::new(1, &[1]);
+    /// Replica::found(disk, "/log", &config, &store)?;
+    /// let mut replica = Replica::open(disk, "/log", &config, store)?;
     /// let write = replica.propose(Store::write_command(&[Change::put("a", "1")]))?;
     /// let compaction = replica.propose(Store::compact_command(2))?;
     /// let events = replica.work(disk)?.events;

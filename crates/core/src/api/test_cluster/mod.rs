@@ -9,7 +9,7 @@ use raft::NodeId;
 
 use self::network::Network;
 use super::error::require;
-use crate::{Disk, Error, Event, Replica, StateMachine};
+use crate::{Disk, Error, Event, Replica, ReplicaConfig, StateMachine};
 
 /// The client tries again after two election timeouts without a response.
 const ATTEMPT_TICKS: u32 = 10;
@@ -102,7 +102,11 @@ impl<M: StateMachine> TestCluster<M> {
 
     fn start(seed: u64, replicas: u64, open: Open<M>) -> Result<TestCluster<M>, Error> {
         require((1..=100).contains(&replicas), "a cluster has 1 to 100 members")?;
-        let network = Network::new(seed, replicas);
+        let mut network = Network::new(seed, replicas);
+        let config = ReplicaConfig::new(1, &network.ids());
+        let disk = &mut network.host(1).disk;
+        let initial = open(disk)?;
+        Replica::found(disk, "/log", &config, &initial)?;
         let mut cluster = TestCluster {
             founders: network.ids(),
             network,

@@ -34,6 +34,9 @@ async fn database(name: &str) -> Result<Database, web_store::StoreError> {
 async fn indexed_db_keeps_the_keys_of_raftexample_while_it_compacts() -> Outcome {
     for visit in 0..4 {
         let mut db = IndexedDb::open("raft").await?;
+        if visit == 0 {
+            raftexample::found(&[1], db.disk())?;
+        }
         let mut replica = raftexample::start(1, &[1], db.disk())?;
         assert_eq!(replica.machine().0.len(), visit * 12);
         let before = replica.snapshot_index();
@@ -51,6 +54,7 @@ async fn indexed_db_keeps_the_keys_of_raftexample_while_it_compacts() -> Outcome
 async fn indexed_db_drops_the_segments_that_a_replica_purges() -> Outcome {
     let segments = |disk: &Disk| disk.list(&format!("{}/wal", raftexample::DIRECTORY));
     let mut db = IndexedDb::open("purged").await?;
+    raftexample::found(&[1], db.disk())?;
     let mut replica = raftexample::start(1, &[1], db.disk())?;
     let first = "0000000000000000-0000000000000000.wal".to_owned();
     assert!(segments(db.disk())?.contains(&first), "{first} is the first segment");
@@ -69,6 +73,7 @@ async fn indexed_db_drops_the_segments_that_a_replica_purges() -> Outcome {
 #[wasm_bindgen_test]
 async fn replica_answers_only_after_a_flush() -> Outcome {
     let mut db = IndexedDb::open("replica").await?;
+    raftexample::found(&[1], db.disk())?;
     let mut replica = raftexample::start(1, &[1], db.disk())?;
     let request = replica.propose(raftexample::put("a", "1"))?;
     assert!(matches!(replica.work(db.disk()), Err(Error::Invalid(_))));

@@ -1,7 +1,7 @@
 //! Clients that write and read one key on the network of a [`TestCluster`](crate::TestCluster), and the checks that need
 //! a replica's private state.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use raft::EntryType;
@@ -10,16 +10,17 @@ use super::bugs::Bug;
 use super::history::{self, Operation};
 use crate::api::replica::state::Standing;
 use crate::api::test_cluster::network::{Message, Network};
-use crate::{Change, Error, Event, Replica, Store, Unsynced, Wal};
+use crate::{Change, Disk, Error, Event, Replica, ReplicaConfig, Store, Unsynced, Wal};
 
 pub(super) type Failure = String;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Faults {
     None,
-    /// A replica loses its log only while a majority of the voters has caught up, so the cluster must recover.
+    /// Any replica loses its log, but only while a majority of the voters has lost nothing, so the cluster must recover. After
+    /// any other loss during the founding, the operator starts again.
     All,
-    /// Any replicas but one founder lose their logs. The cluster may stop, but must not contradict itself.
+    /// Any replicas lose their logs. The cluster may stop, but must not contradict itself.
     AnyLoss,
 }
 
@@ -35,8 +36,6 @@ pub(super) struct Machine {
     early_cuts: Option<usize>,
     /// Whether its disk has a log that has caught up.
     pub(super) is_current: bool,
-    /// Whether its disk has a log that has caught up and seen an election.
-    pub(super) has_history: bool,
     /// Whether it has not caught up since a fault has hit its log.
     pub(super) has_lost: bool,
     pub(super) last_loss: Loss,
@@ -65,12 +64,15 @@ pub(super) struct Counts {
     pub(super) leader_removals: usize,
     pub(super) transfers: usize,
     pub(super) wipes: usize,
+    pub(super) founder_wipes: usize,
+    pub(super) losses_during_changes: usize,
+    pub(super) new_foundings: usize,
     pub(super) damages: usize,
     pub(super) catch_ups: usize,
 }
 
 impl Counts {
-    pub(super) fn all(self) -> [(&'static str, usize); 10] {
+    pub(super) fn all(self) -> [(&'static str, usize); 13] {
         [
             ("writes", self.writes),
             ("reads", self.reads),
@@ -80,6 +82,9 @@ impl Counts {
             ("leader removals", self.leader_removals),
             ("transfers", self.transfers),
             ("wipes", self.wipes),
+            ("wipes of the only founder", self.founder_wipes),
+            ("losses during changes", self.losses_during_changes),
+            ("new foundings", self.new_foundings),
             ("damages", self.damages),
             ("catch-ups", self.catch_ups),
         ]
@@ -96,8 +101,9 @@ pub(super) struct Cluster {
     /// Every message so far.
     pub(super) archive: Vec<Message>,
     /// Each set of voters that a member may have now, or may get from a proposed change.
-    pub(super) possible_voters: Vec<Vec<u64>>,
-    now: u64,
+    pub(super) possible_voters: BTreeSet<Vec<u64>>,
+    /// It advances with each request and response.
+    pub(super) now: u64,
     operations: Vec<Operation>,
     /// The longest sequence of writes that a store has had.
     order: Vec<Bytes>,
@@ -112,14 +118,14 @@ pub(super) struct Cluster {
 
 impl Cluster {
     pub(super) fn new(seed: u64, founders: u64) -> Cluster {
-        Cluster {
+        let mut cluster = Cluster {
             network: Network::new(seed, founders),
             bug: None,
             founders,
-            machines: (1..=founders).map(|id| (id, Machine::default())).collect(),
+            machines: BTreeMap::new(),
             machines_max: founders + seed / 8 % 4,
             archive: Vec::new(),
-            possible_voters: vec![(1..=founders).collect()],
+            possible_voters: BTreeSet::new(),
             now: 0,
             operations: Vec::new(),
             order: Vec::new(),
@@ -127,7 +133,26 @@ impl Cluster {
             leaders: BTreeMap::new(),
             counts: Counts::default(),
             reads_at_once: false,
+        };
+        cluster.found();
+        cluster
+    }
+
+    /// Founds a cluster on empty disks. The messages of an earlier founding stay in the network.
+    pub(super) fn found(&mut self) {
+        for id in self.network.ids() {
+            let host = self.network.host(id);
+            host.replica = None;
+            host.disk = Disk::new();
+            self.machines.insert(id, Machine::default());
         }
+        self.possible_voters = (1..=self.founders).map(|last| (1..=last).collect()).collect();
+        self.applied = 0;
+        self.leaders.clear();
+        let founders: Vec<u64> = (1..=self.founders).collect();
+        let disk = &mut self.network.host(1).disk;
+        let initial = Store::open(disk, "/db").unwrap();
+        Replica::found(disk, "/log", &ReplicaConfig::new(1, &founders), &initial).unwrap();
     }
 
     pub(super) fn plan_power_cuts(&mut self, id: u64, cuts: &[u32], unsynced: Unsynced) {
@@ -260,7 +285,6 @@ impl Cluster {
         let standing = replica.state_file.saved().standing;
         machine.last_loss.is_noticed |= standing == Standing::Lost;
         machine.is_current = standing == Standing::Current;
-        machine.has_history = machine.is_current && term > 1;
         if machine.is_current && std::mem::take(&mut machine.has_lost) {
             self.counts.catch_ups += 1;
             let loss = machine.last_loss;
@@ -298,8 +322,7 @@ impl Cluster {
             self.check_replica(id)?;
         }
         let receive = |replica: &mut Replica<Store>, bytes: &[u8]| match replica.receive(bytes) {
-            // A store that has outlived its log looks like a founder's other initial state.
-            Err(Error::Malformed(_)) if replica.founding.is_some() => Ok(()),
+            Err(Error::Malformed(_)) if self.counts.new_foundings > 0 => Ok(()),
             received => received,
         };
         self.network.deliver(faults != Faults::None, receive).map_err(|error| error.to_string())

@@ -1,6 +1,8 @@
 //! The seeded faults that the published test cluster lacks: lost and damaged logs, very old messages, and changes of
 //! members and leaders.
 
+use std::collections::BTreeSet;
+
 use super::cluster::{Cluster, Failure, Faults, Loss};
 use crate::{Disk, Error};
 
@@ -10,9 +12,13 @@ impl Cluster {
         self.network.inject_fault();
         let id = self.network.any_host();
         match self.network.roll(100) {
-            0..=3 => self.change_members(),
+            0..=3 => self.change_members(faults),
             4..=6 if self.can_spare(id) => self.lose_log(id)?,
-            4..=6 if faults == Faults::AnyLoss && self.is_remembered(id) => self.lose_log(id)?,
+            4 | 5 if self.now == 0 => {
+                self.counts.new_foundings += 1;
+                self.found();
+            }
+            4..=6 if faults == Faults::AnyLoss => self.lose_log(id)?,
             7..=10 => {
                 let first = self.network.roll(self.archive.len() + 1);
                 self.repeat_messages(id, first);
@@ -22,7 +28,7 @@ impl Cluster {
         }
         // A stalled replica collects several changes of members, and then saves them at once.
         if self.network.hosts.values().any(|host| host.stalled_steps > 0) {
-            self.change_members();
+            self.change_members(faults);
         }
         Ok(())
     }
@@ -38,22 +44,19 @@ impl Cluster {
     }
 
     /// Asks each leader for a random change. A third of the changes are about the leader itself.
-    fn change_members(&mut self) {
+    fn change_members(&mut self, faults: Faults) {
         for leader in self.network.leading() {
             let any = 1 + self.network.roll(self.machines.len() + 1) as u64;
             let id = if self.network.roll(3) == 0 { leader } else { any.min(self.machines_max) };
-            let before = self.replica(leader).members().voters;
-            let mut voters = before.clone();
-            voters.retain(|voter| *voter != id);
-            let is_added = voters == before && self.network.roll(4) > 0;
+            let is_voter = self.replica(leader).members().voters.contains(&id);
+            let is_added = !is_voter && self.network.roll(4) > 0;
+            let possible = self.voters_after(id, is_added);
             // A leader learns of a loss too late to reject the change itself.
-            let has_loss = self.machines.values().any(|machine| machine.has_lost);
-            let is_safe = |voters| self.has_current_majority(voters, raft::NONE);
-            if has_loss && !(is_safe(&before) && is_safe(&voters)) {
+            let is_safe = possible.iter().all(|it| self.has_intact_majority(it, raft::NONE));
+            if faults == Faults::All && !is_safe {
                 continue;
             }
             let requested = if is_added {
-                voters.push(id);
                 self.replica(leader).add_voter(id)
             } else if self.network.roll(2) == 0 {
                 self.replica(leader).add_learner(id)
@@ -64,34 +67,40 @@ impl Cluster {
                 Ok(_) => {
                     self.machine(id);
                     self.counts.leader_removals += usize::from(id == leader);
-                    self.possible_voters.push(voters);
+                    self.possible_voters.extend(possible);
                 }
                 Err(error) => assert!(matches!(error, Error::Busy | Error::Invalid(_)), "{error}"),
             }
         }
     }
 
+    /// A promotion can follow later changes, so a change may apply to any possible voters.
+    fn voters_after(&self, id: u64, is_added: bool) -> BTreeSet<Vec<u64>> {
+        let change = |voters: &Vec<u64>| {
+            let others = voters.iter().copied().filter(|voter| *voter != id);
+            Vec::from_iter(others.chain(is_added.then_some(id)).collect::<BTreeSet<_>>())
+        };
+        self.possible_voters.iter().map(change).filter(|voters| !voters.is_empty()).collect()
+    }
+
     /// Whether the cluster must recover if this replica loses its log now.
     fn can_spare(&self, id: u64) -> bool {
-        // The only founder is the only voter from the start.
-        let is_founding = self.applied == 0 && self.founders > 1;
-        is_founding || self.possible_voters.iter().all(|it| self.has_current_majority(it, id))
+        self.possible_voters.iter().all(|voters| self.has_intact_majority(voters, id))
     }
 
-    /// Whether another founder has seen an election. Otherwise founders with their list would found another cluster.
-    fn is_remembered(&self, without: u64) -> bool {
-        (1..=self.founders).any(|id| id != without && self.machines[&id].has_history)
-    }
-
-    fn has_current_majority(&self, voters: &[u64], without: u64) -> bool {
-        let current = voters.iter().filter(|id| **id != without && self.machines[id].is_current);
-        current.count() * 2 > voters.len()
+    /// A new member counts as intact, because the leader must not rely on it before it has caught up.
+    fn has_intact_majority(&self, voters: &[u64], without: u64) -> bool {
+        let has_lost = |id: &u64| *id == without || self.machines.get(id).is_some_and(|it| it.has_lost);
+        voters.iter().filter(|id| !has_lost(id)).count() * 2 > voters.len()
     }
 
     /// Earlier and proposed voters no longer matter once all members have applied the leader's whole log.
     fn forget_old_voters(&mut self) {
         let [leader] = self.network.leading()[..] else { return };
         let leader = self.replica(leader);
+        if !leader.requests.promotions().is_empty() {
+            return;
+        }
         let last = leader.node.log().last_id();
         let voters = leader.members().voters;
         let has_applied = |id: &u64| {
@@ -99,7 +108,7 @@ impl Cluster {
             replica.is_some_and(|it| it.applied == last.index && it.node.log().last_id() == last)
         };
         if voters.iter().all(has_applied) {
-            self.possible_voters = vec![voters];
+            self.possible_voters = BTreeSet::from([voters]);
         }
     }
 
@@ -132,9 +141,10 @@ impl Cluster {
             }
         }
         *(if kind < 3 { &mut self.counts.wipes } else { &mut self.counts.damages }) += 1;
+        self.counts.founder_wipes += usize::from(kind < 3 && self.founders == 1 && id == 1);
+        self.counts.losses_during_changes += usize::from(self.possible_voters.len() > 1);
 
-        let omits_founders =
-            !self.leaders.is_empty() && (!self.is_remembered(id) || self.network.roll(2) == 0);
+        let omits_founders = self.network.roll(2) == 0;
         let term = self.leaders.last_key_value().map_or(0, |(term, _)| *term);
         let loss =
             Loss { term, applied: self.applied, messages: self.archive.len(), is_noticed: false };
@@ -148,7 +158,6 @@ impl Cluster {
         self.network.host(id).disk = disk;
         let machine = self.machine(id);
         machine.is_current = false;
-        machine.has_history = false;
         machine.has_lost = true;
         machine.omits_founders = omits_founders;
         Ok(())

@@ -2,6 +2,7 @@
 
 pub(super) mod bugs;
 mod cluster;
+mod exhaustive;
 mod faults;
 mod history;
 
@@ -29,7 +30,7 @@ fn run(seed: u64, faults: Faults, prepare: impl Fn(&mut Cluster)) -> Result<Coun
 
 /// Runs each seed, and requires that they reach each counted event.
 fn run_seeds(faults: Faults, default: std::ops::Range<u64>) {
-    let mut sums = [0; 10];
+    let mut sums = [0; 13];
     let mut failed = Vec::new();
     for seed in reference::range("SEEDS", default) {
         match run(seed, faults, |_| {}) {

@@ -108,7 +108,9 @@ fn loaded(disk: &mut Disk, count: usize) -> Result<Store, Error> {
 
 fn propose(disk: &mut Disk, count: usize) -> Result<(), Error> {
     let store = Store::open(disk, "/db")?;
-    let mut replica = Replica::open(disk, "/log", &ReplicaConfig::new(1, &[1]), store)?;
+    let config = ReplicaConfig::new(1, &[1]);
+    Replica::found(disk, "/log", &config, &store)?;
+    let mut replica = Replica::open(disk, "/log", &config, store)?;
     for at in 0..count {
         replica.propose(Store::write_command(&[Change::put(key(at), VALUE)]))?;
         assert_eq!(replica.work(disk)?.events.len(), 1);

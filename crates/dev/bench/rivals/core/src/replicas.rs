@@ -86,6 +86,9 @@ impl<M: StateMachine> Ours<M> {
             let mut disk = Disk::new();
             let machine = open(&mut disk);
             let config = ReplicaConfig::new(id, &IDS);
+            if id == IDS[0] {
+                Replica::found(&mut disk, "/log", &config, &machine).unwrap();
+            }
             (Replica::open(&mut disk, "/log", &config, machine).unwrap(), disk, true)
         }));
         for _ in 0..25 {
