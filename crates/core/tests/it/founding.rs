@@ -42,7 +42,12 @@ fn only_the_first_initial_member_founds() {
 fn second_founding_is_invalid_and_leaves_a_running_replica_alone() {
     let mut network = Network::led_by_first(THREE);
     let other = Store::open(&mut Disk::new(), "/db").unwrap();
-    assert!(is_invalid(&Replica::found(network.disk(1), "/log", &ReplicaConfig::new(1, THREE), &other)));
+    assert!(is_invalid(&Replica::found(
+        network.disk(1),
+        "/log",
+        &ReplicaConfig::new(1, THREE),
+        &other
+    )));
     assert!(network.write(1, "acknowledged"));
 
     // A message of its cluster is enough for a wiped replica.
@@ -179,7 +184,9 @@ fn survivor_founds_a_new_cluster_although_a_power_cut_hits_a_member_with_an_old_
             let disk = network.disks.get_mut(&1).unwrap();
             match network.replicas.get_mut(&1).unwrap().work(disk) {
                 Ok(output) if output.messages.is_empty() => break false,
-                Ok(output) => output.messages.iter().for_each(|it| network.replica(2).receive(&it.1).unwrap()),
+                Ok(output) => {
+                    output.messages.iter().for_each(|it| network.replica(2).receive(&it.1).unwrap())
+                }
                 Err(_) => break true,
             }
         };

@@ -293,6 +293,27 @@ fn only_founder_that_is_wiped_rejoins_its_cluster() {
 }
 
 #[test]
+fn only_founder_whose_state_file_is_damaged_while_it_rejoins_is_not_the_only_voter() {
+    for rounds in 0..16 {
+        let mut network = grown(&[1], &[2, 3]);
+        network.wipe(1, &[1]);
+        network.isolated = vec![1];
+        network.run_all();
+        network.isolated.clear();
+        let leader = network.leaders()[0];
+        network.replica(leader).tick().unwrap();
+        for _ in 0..rounds {
+            let messages = network.work_all();
+            network.deliver(&messages);
+        }
+        network.stop(1).write("/log/replica.state", 20, b"damage").unwrap();
+        network.start(1, &[1]);
+        assert!(network.replica(1).is_catching_up(), "after {rounds} rounds");
+        network.assert_recovers(&["acknowledged"]);
+    }
+}
+
+#[test]
 fn founders_that_are_all_wiped_behind_a_partition_rejoin_their_cluster() {
     let mut network = grown(THREE, &[4, 5, 6, 7]);
     network.isolated = THREE.to_vec();

@@ -192,3 +192,38 @@ fn waiting_promotion_ends_with_a_removal_or_with_its_leader() -> Result<(), Erro
     assert_eq!(network.replica(2).members().learners, [5]);
     Ok(())
 }
+
+#[test]
+fn new_voter_with_the_longest_log_learns_of_its_promotion_from_a_candidate() -> Result<(), Error> {
+    let mut network = Network::led_by_first(&[1, 2, 3]);
+    network.start(4, &[]);
+    network.replica(1).add_learner(4)?;
+    network.run(&[1], 3);
+    network.replica(1).add_voter(4)?;
+    // The entry of the request, its acknowledgments, and the promotion.
+    for _ in 0..3 {
+        let messages = network.work_all();
+        network.deliver(&messages);
+    }
+    let acknowledgments = network.work_all();
+    network.replica(1).propose(put("longer"))?;
+    network.isolated = vec![2, 3];
+    let append = network.work(1);
+    network.deliver(&append);
+    let _lost = network.work(4);
+
+    // Only a heartbeat reaches 2 and 3, with the commit index of the promotion.
+    network.isolated = vec![4];
+    network.deliver(&acknowledgments);
+    let _lost = network.work(1);
+    network.replica(1).tick()?;
+    let heartbeats = network.work(1);
+    network.deliver(&heartbeats);
+    let _lost = network.work_all();
+    assert_eq!([2, 3, 4].map(|id| network.replica(id).members().voters.len()), [4, 4, 3]);
+
+    network.wipe(1, &[]);
+    network.isolated.clear();
+    network.assert_recovers(&["longer"]);
+    Ok(())
+}

@@ -5,7 +5,7 @@ use std::ops::{Bound, RangeBounds as _};
 
 use quorarium_core::raft::Randomness as _;
 use quorarium_core::{
-    Bytes, Change, Disk, ElectionTimeouts, Error, KeyValue, Keys, Store, Unsynced,
+    Bolt, Bytes, Change, Disk, ElectionTimeouts, Error, KeyValue, Keys, Store, Unsynced,
 };
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -171,5 +171,23 @@ fn failed_write_is_invisible_to_every_read() -> Result<(), Error> {
         failures += 1;
     }
     assert!(failures > 4);
+    Ok(())
+}
+
+/// `etcdutl snapshot restore --bump-revision` writes such a row.
+#[test]
+fn empty_row_of_a_revision_bump_is_not_a_key() -> Result<(), Error> {
+    let disk = &mut Disk::new();
+    Store::open(disk, "/db")?.put(disk, "a", "1")?;
+    let bumped = [&1000_u64.to_be_bytes()[..], b"_", &[0; 8]].concat();
+    Bolt::open(disk, "/db")?.write(disk, &[("key", Change::put(bumped, ""))])?;
+
+    let mut store = Store::open(disk, "/db")?;
+    assert_eq!(store.revision(), 1000);
+    assert_eq!(store.keys(..).collect::<Vec<_>>(), [b"a"]);
+    assert_eq!((store.list("").len(), store.get(""), store.history("").count()), (1, None, 0));
+    assert_eq!(store.changes_since(1)?.count(), 1);
+    store.compact(disk, 1000)?;
+    assert_eq!(Store::open(disk, "/db")?.put(disk, "b", "1")?, 1001);
     Ok(())
 }

@@ -104,7 +104,8 @@ fn released_founding_without_an_initial_state_needs_only_found() -> Result<(), E
 }
 
 #[test]
-fn released_founding_of_a_minority_is_reported_until_its_directory_is_deleted() -> Result<(), Error> {
+fn released_founding_of_a_minority_is_reported_until_its_directory_is_deleted() -> Result<(), Error>
+{
     let mut network = released_disks(FOUNDING[1])?;
     network.found(1, THREE)?;
     network.start_all(THREE);

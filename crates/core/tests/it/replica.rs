@@ -238,7 +238,10 @@ fn follower_gets_a_snapshot_only_after_a_compaction() -> Result<(), Error> {
         let (founded, snapshot) = (nodes[2].1.applied_index(), nodes[2].1.snapshot_index());
         nodes[0].1.propose(put("a"))?;
         run(&mut nodes[..2]);
-        assert_eq!([2, 3, 4].map(|id| nodes[0].1.replicated_index(id)), [Some(founded + 1), Some(founded), None]);
+        assert_eq!(
+            [2, 3, 4].map(|id| nodes[0].1.replicated_index(id)),
+            [Some(founded + 1), Some(founded), None]
+        );
         if is_compacted {
             nodes[0].1.compact();
         }

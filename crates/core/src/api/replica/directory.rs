@@ -147,7 +147,11 @@ fn stored_or_new(found: &Found, config: &ReplicaConfig, log: &Recovered) -> Stat
         };
     }
     let members = log.snapshot.as_ref().map(|snapshot| &snapshot.metadata.conf_state);
-    let is_alone = *members.map_or(&config.initial_members, |it| &it.voters) == [config.id];
+    // The settings name the voters only for a log from before the state file. Any other cluster may have grown since.
+    let listed = matches!(found, Found::Nothing).then_some(&config.initial_members);
+    let voters = members.map(|members| &members.voters).or(listed);
+    let has_change = log.entries.iter().any(|entry| entry.entry_type != EntryType::Normal);
+    let is_alone = voters.is_some_and(|voters| *voters == [config.id]) && !has_change;
     let is_initial = is_alone && log.hard_state.term == FOUNDING_TERM && log.entries.is_empty();
     let identity = members.filter(|_| is_initial).map_or_default(|members| Identity {
         is_founding: !members.learners.is_empty(),

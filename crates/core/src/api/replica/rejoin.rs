@@ -87,7 +87,13 @@ impl<M: StateMachine> Replica<M> {
         Ok(is_pair && is_settled && !self.has_pending_change()?)
     }
 
-    pub(super) fn on_admit(&mut self, leader: NodeId, identity: Identity, term: u64, index: u64) -> Result<(), Error> {
+    pub(super) fn on_admit(
+        &mut self,
+        leader: NodeId,
+        identity: Identity,
+        term: u64,
+        index: u64,
+    ) -> Result<(), Error> {
         if self.state.standing != Standing::Lost || term < self.term() {
             return Ok(());
         }

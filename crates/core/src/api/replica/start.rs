@@ -88,10 +88,7 @@ impl<M: StateMachine> Replica<M> {
     }
 }
 
-fn storage_of(
-    snapshot: Snapshot,
-    hard_state: HardState,
-) -> Result<MemoryStorage, StorageError> {
+fn storage_of(snapshot: Snapshot, hard_state: HardState) -> Result<MemoryStorage, StorageError> {
     let mut storage = MemoryStorage::new();
     storage.apply_snapshot(snapshot)?;
     storage.set_hard_state(hard_state);

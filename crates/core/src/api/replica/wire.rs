@@ -52,7 +52,11 @@ pub(super) enum Body {
     Raft(Message, EntryId),
     Rejoin,
     /// It repeats the recipient's nonce.
-    Admit { nonce: u64, term: u64, index: u64 },
+    Admit {
+        nonce: u64,
+        term: u64,
+        index: u64,
+    },
 }
 
 #[derive(prost::Message)]
@@ -156,7 +160,8 @@ fn parse(bytes: &[u8]) -> Result<Packet, String> {
         return Err(if checked.is_some() { "unknown version" } else { "wrong checksum" }.to_owned());
     };
     let encoded = Encoded::decode(body).map_err(|error| error.to_string())?;
-    let Encoded { from, to, nonce, founders, cluster, is_final, is_founding, is_current, .. } = encoded;
+    let Encoded { from, to, nonce, founders, cluster, is_final, is_founding, is_current, .. } =
+        encoded;
     let identity = Identity { founders, cluster, is_final, is_founding };
     let body = match encoded.msg_type {
         REJOIN => Body::Rejoin,

@@ -79,6 +79,10 @@ impl Database {
         let mut index = KeyMap::new();
         let mut compactable = Vec::new();
         revisions.each_key(|revisions| {
+            // `etcdutl snapshot restore` raises the revision with an empty row, which no client can read.
+            if revisions.key.is_empty() {
+                return;
+            }
             let Some(history) = revisions.added_to(None, Rules::CURRENT) else { return };
             if let Some(from) = history.compactable_from() {
                 compactable.push(Reverse((from, revisions.key.into())));

@@ -173,11 +173,13 @@ impl Store {
             let first = cursor.seek(&Revision::new(revision.saturating_add(1), 0).to_bytes());
             std::iter::successors(bolt::sound(first), move |_| bolt::sound(cursor.next()))
         });
-        Ok(rows.filter(|row| !row.is_bucket).map(|row| {
+        let changes = rows.filter(|row| !row.is_bucket).map(|row| {
             let at = Revision::from_bytes(&row.key).expect("opening has checked each revision");
             let KeyValue { key, value, .. } = decode(&row.value);
             (at.revision.main, Change { key, value: (!at.tombstone).then_some(value) })
-        }))
+        });
+        // The row of a revision bump has no key.
+        Ok(changes.filter(|(_, change)| !change.key.is_empty()))
     }
 
     pub(super) fn scan(

@@ -8,6 +8,7 @@ use raft::EntryType;
 
 use super::bugs::Bug;
 use super::history::{self, Operation};
+use crate::api::error::require;
 use crate::api::replica::state::Standing;
 use crate::api::test_cluster::network::{Message, Network};
 use crate::{Change, Disk, Error, Event, Replica, ReplicaConfig, Store, Unsynced, Wal};
@@ -337,7 +338,8 @@ impl Cluster {
         let is_stalled = self.network.host(id).stalled_steps > 0;
         let Some(replica) = self.network.replica(id).filter(|_| !is_stalled) else { return Ok(()) };
         if let Some(term) = replica.leading_term() {
-            assert_eq!(*self.leaders.entry(term).or_insert(id), id, "term {term} has two leaders");
+            let first = *self.leaders.entry(term).or_insert(id);
+            require(first == id, format_args!("term {term} already has the leader {first}"))?;
         }
         self.counts.snapshots += usize::from(had_snapshot);
         self.archive.extend_from_slice(&self.network.in_flight[sent..]);

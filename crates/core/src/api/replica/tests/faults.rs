@@ -90,7 +90,8 @@ impl Cluster {
 
     /// A new member counts as intact, because the leader must not rely on it before it has caught up.
     fn has_intact_majority(&self, voters: &[u64], without: u64) -> bool {
-        let has_lost = |id: &u64| *id == without || self.machines.get(id).is_some_and(|it| it.has_lost);
+        let has_lost =
+            |id: &u64| *id == without || self.machines.get(id).is_some_and(|it| it.has_lost);
         voters.iter().filter(|id| !has_lost(id)).count() * 2 > voters.len()
     }
 

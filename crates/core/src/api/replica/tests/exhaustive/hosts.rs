@@ -7,10 +7,10 @@ use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::rc::Rc;
 
-use raft::{ConfChange, ConfChangeType, EntryId, MessageType, NodeId};
+use raft::{ConfChange, ConfChangeType, MessageType, NodeId};
 
 use crate::api::replica::state::{Standing, State};
-use crate::api::replica::wire::{self, Body};
+use crate::api::replica::wire::{self, Body, Packet};
 use crate::{Disk, Error, Event, Replica, ReplicaConfig, StateMachine, Unsynced};
 
 /// No history has this many heartbeats, so only `Input::Timeout` lets a timer expire.
@@ -45,7 +45,6 @@ pub(super) enum Rule {
     EmptyReplicaWaits,
     BarrierIsCommitted,
     VoterStartsAsLearner,
-    VoteRequestHasCommitIndex,
     FoundingTakesNoRequests,
 }
 
@@ -136,7 +135,8 @@ impl Hosts {
         }
         let mut host = self.rebuild(state)?;
         let output = self.run(&mut host, input)?;
-        let sent = output.messages.into_iter().map(|(to, bytes)| (to, self.number(bytes))).collect();
+        let sent =
+            output.messages.into_iter().map(|(to, bytes)| (to, self.number(bytes))).collect();
         let next = *self.by_hash.entry(host.hash()).or_insert_with(|| {
             self.states.push((Some((state, input)), host.view()));
             StateId::try_from(self.states.len() - 1).unwrap()
@@ -228,24 +228,23 @@ impl Hosts {
     }
 
     fn receive(&self, replica: &mut Replica<Writes>, bytes: &[u8]) -> Result<(), Error> {
-        let mut packet = wire::decode(bytes)?;
-        match &mut packet.body {
-            Body::Raft(message, committed)
-                if matches!(message.msg_type, MessageType::PreVote | MessageType::Vote) =>
-            {
-                // Any clock can be fast. A request that is ignored during a lease is just a lost message.
-                replica.input(raft::RawNode::forget_leader)?;
-                if self.disabled == Some(Rule::VoteRequestHasCommitIndex) {
-                    *committed = EntryId::default();
-                }
-            }
-            Body::Rejoin if self.disabled == Some(Rule::BarrierIsCommitted) => {
-                if let Some(term) = replica.leading_term() {
-                    let index = replica.node.log().last_index();
-                    replica.send_body(packet.from, Body::Admit { nonce: packet.nonce, term, index });
-                }
-            }
-            Body::Raft(..) | Body::Rejoin | Body::Admit { .. } => {}
+        let packet = wire::decode(bytes)?;
+        let Packet { from, nonce, .. } = packet;
+        // Any clock can be fast. A request that is ignored during a lease is just a lost message.
+        if let Body::Raft(message, _) = &packet.body
+            && matches!(message.msg_type, MessageType::PreVote | MessageType::Vote)
+        {
+            replica.input(raft::RawNode::forget_leader)?;
+        }
+        if self.disabled == Some(Rule::BarrierIsCommitted)
+            && matches!(packet.body, Body::Rejoin)
+            && let Some(term) = replica.leading_term().filter(|_| replica.leader().is_some())
+        {
+            let index = replica.node.log().last_index();
+            replica.note_sender(from, nonce, false);
+            replica.node.reset_progress(from);
+            replica.send_body(from, Body::Admit { nonce, term, index });
+            return Ok(());
         }
         replica.on_packet(packet)
     }

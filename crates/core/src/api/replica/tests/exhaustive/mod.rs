@@ -15,9 +15,8 @@ use self::hosts::Input::{AddLearner, AddVoter, Remove};
 use self::hosts::Rule;
 use self::search::{Budget, Scenario, Search};
 
-const fn budget(rounds: u8, wipes: u8, restarts: u8, delays: u8) -> Budget {
-    Budget { rounds, wipes, restarts, delays }
-}
+const ONE_WIPE: Budget = Budget { rounds: 2, wipes: 1, restarts: 0, delays: 0 };
+const WITH_RESTART: Budget = Budget { restarts: 1, ..ONE_WIPE };
 
 const THREE: Scenario = Scenario {
     replicas: 3,
@@ -26,39 +25,58 @@ const THREE: Scenario = Scenario {
     setup: &[],
     changes: &[],
     founds_again: false,
-    budget: budget(1, 1, 0, 0),
+    budget: ONE_WIPE,
 };
-const FOUR: Scenario = Scenario { replicas: 4, founders: 4, ..THREE };
 const FOUNDING: Scenario = Scenario { is_founding: true, founds_again: true, ..THREE };
 const PAIR: Scenario = Scenario { founders: 2, changes: &[AddVoter(3), Remove(2)], ..THREE };
 /// The cluster of a single founder.
 const GROWN: Scenario = Scenario { founders: 1, setup: &[AddVoter(2), AddVoter(3)], ..THREE };
 const GROWING: Scenario = Scenario { founders: 1, changes: &[AddVoter(2), AddVoter(3)], ..THREE };
 const FOURTH: Scenario = Scenario { replicas: 4, changes: &[AddVoter(4), Remove(4)], ..THREE };
-const SHRINKING: Scenario = Scenario { changes: &[Remove(1), Remove(2), AddLearner(1)], ..FOUR };
+const SHRINKING: Scenario =
+    Scenario { replicas: 4, founders: 4, changes: &[Remove(1), AddLearner(2)], ..THREE };
 
-fn check(scenarios: &[(&str, Scenario, Budget)]) {
-    for &(name, scenario, budget) in scenarios {
-        let found = Search::run(Scenario { budget, ..scenario }, None);
-        let [states, steps] = found.unwrap_or_else(|violation| panic!("{name}: {violation}"));
-        println!("{name}, {budget:?}: {states} states, {steps} steps of a replica");
-    }
+fn check(scenario: Scenario) {
+    let found = Search::run(scenario, None);
+    let [states, steps] = found.unwrap_or_else(|violation| panic!("{scenario:?}: {violation}"));
+    println!("{scenario:?}: {states} states, {steps} steps of a replica");
 }
 
 #[test]
-#[ignore = "tuning"]
-fn tune() {
-    let all = [("three", THREE), ("four", FOUR), ("founding", FOUNDING), ("founding4", Scenario { replicas: 4, founders: 4, ..FOUNDING }), ("pair", PAIR), ("grown", GROWN), ("growing", GROWING), ("fourth", FOURTH), ("shrinking", SHRINKING)];
-    let rules = [Rule::EmptyReplicaWaits, Rule::BarrierIsCommitted, Rule::VoterStartsAsLearner, Rule::VoteRequestHasCommitIndex, Rule::FoundingTakesNoRequests];
-    let text = std::env::var("TUNE").unwrap();
-    let words: Vec<&str> = text.split(',').collect();
-    let scenario = all.iter().find(|it| it.0 == words[0]).unwrap().1;
-    let n: Vec<u8> = words[1].bytes().map(|it| it - b'0').collect();
-    let rule = words.get(2).map(|it| rules[it.parse::<usize>().unwrap()]);
-    let budget = budget(n[0], n[1], n[2], n[3]);
-    check(&[]);
-    match Search::run(Scenario { budget, ..scenario }, rule) {
-        Ok(it) => println!("RESULT {text} {it:?}"),
-        Err(it) => println!("RESULT {text} {it}"),
+fn no_round_of_three_replicas_with_a_wipe_loses_a_write_or_stops_them() {
+    check(Scenario { budget: Budget { rounds: 1, ..ONE_WIPE }, ..GROWN });
+}
+
+#[test]
+#[ignore = "long tier: exhaustive"]
+fn no_schedule_of_three_replicas_loses_a_write_or_stops_them() {
+    check(Scenario { budget: Budget { delays: 1, ..ONE_WIPE }, ..THREE });
+    check(Scenario { budget: Budget { wipes: 2, ..ONE_WIPE }, ..GROWN });
+    check(Scenario { budget: WITH_RESTART, ..PAIR });
+    check(Scenario { budget: WITH_RESTART, ..FOUNDING });
+    check(Scenario { budget: Budget { rounds: 3, ..ONE_WIPE }, ..GROWING });
+}
+
+#[test]
+#[ignore = "long tier: exhaustive"]
+fn no_schedule_of_four_replicas_loses_a_write_or_stops_them() {
+    check(FOURTH);
+    check(SHRINKING);
+    let budget = Budget { rounds: 1, ..WITH_RESTART };
+    check(Scenario { replicas: 4, founders: 4, budget, ..FOUNDING });
+}
+
+#[test]
+#[ignore = "long tier: exhaustive"]
+fn each_rule_is_needed() {
+    for (rule, scenario, expected) in [
+        (Rule::EmptyReplicaWaits, THREE, "has applied other writes"),
+        (Rule::BarrierIsCommitted, THREE, "has applied other writes"),
+        (Rule::VoterStartsAsLearner, FOURTH, "never recovers"),
+        (Rule::FoundingTakesNoRequests, FOUNDING, "has applied other writes"),
+    ] {
+        let violation = Search::run(scenario, Some(rule)).unwrap_err();
+        assert!(violation.contains(expected), "{rule:?}: {violation}");
+        println!("{rule:?}: {violation}");
     }
 }

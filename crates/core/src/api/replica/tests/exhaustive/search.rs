@@ -10,6 +10,8 @@ use crate::Event;
 
 /// Each replica gets two chances to win an election.
 const RECOVERY_PASSES: u64 = 2;
+/// One input that causes more messages has started an endless exchange.
+const MESSAGES_MAX: usize = 1000;
 
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Scenario {
@@ -161,7 +163,12 @@ impl Search {
         faults.into_iter().filter_map(|(input, is_allowed)| is_allowed.then_some(input)).collect()
     }
 
-    fn inject(&mut self, mut cluster: Cluster, id: NodeId, input: Input) -> Result<Cluster, String> {
+    fn inject(
+        &mut self,
+        mut cluster: Cluster,
+        id: NodeId,
+        input: Input,
+    ) -> Result<Cluster, String> {
         if input == Input::Restart {
             cluster.budget.restarts -= 1;
         } else {
@@ -197,7 +204,7 @@ impl Search {
         trace: &Rc<Trace>,
     ) -> Result<(), String> {
         let mut in_flight = sent.to_vec();
-        for count in 0.. {
+        for count in 0..MESSAGES_MAX {
             let step = |rest| format!("{name}, {count} messages to {side:?}, the rest {rest}");
             self.visit(cluster.clone(), || step("lost"), Some(trace));
             if cluster.budget.delays > 0 && cluster.budget.rounds > 0 && !in_flight.is_empty() {
@@ -206,12 +213,14 @@ impl Search {
                 delaying.delayed.extend(&in_flight);
                 self.visit(delaying, || step("delayed"), Some(trace));
             }
-            let Some(at) = in_flight.iter().position(|(to, _)| side.contains(to)) else { break };
+            let Some(at) = in_flight.iter().position(|(to, _)| side.contains(to)) else {
+                return Ok(());
+            };
             let message = in_flight.remove(at);
             let responses = self.step(&mut cluster, message.0, Input::Receive(message));
             in_flight.extend(responses.map_err(|it| format!("{it} in {name} to {side:?}"))?);
         }
-        Ok(())
+        Err(format!("the messages of {name} to {side:?} never end"))
     }
 
     /// Runs one input, checks safety, and returns the messages.
@@ -258,10 +267,11 @@ impl Search {
 
     fn settle(&mut self, cluster: &mut Cluster, id: NodeId, input: Input) -> Result<(), String> {
         let mut in_flight = VecDeque::from(self.step(cluster, id, input)?);
-        while let Some(message) = in_flight.pop_front() {
+        for _ in 0..MESSAGES_MAX {
+            let Some(message) = in_flight.pop_front() else { return Ok(()) };
             in_flight.extend(self.step(cluster, message.0, Input::Receive(message))?);
         }
-        Ok(())
+        Err(format!("the messages of {input:?} on {id} never end"))
     }
 
     /// Ends all faults. A new write exposes a lost write, and must reach all members if recovery is promised.
