@@ -228,7 +228,7 @@ function packages(folder) {
 inFolders([
   { claim: "library: the example page keeps its keys through a reload and a second tab", test: () => inTabs(example, reloads) },
   { claim: "library: the example page crashes and compacts replicas", test: () => inTabs(example, crashesAndCompacts) },
-  { claim: "library: the example page restores a deleted disk, and founds a cluster only without any", test: () => inTabs(example, losesDisks) },
+  { claim: "library: the example page survives deleted databases", test: () => inTabs(example, losesDisks) },
   ...CORE_DISKS.map((sample) => ({ claim: `library: the example page opens ${sample.file}`, test: () => inTabs(example, opensSample(sample)) })),
   { claim: "library: the example page has one writer without Web Locks", test: () => inTabs(example, racesWithoutLocks) },
   { claim: "library: the example page loses nothing to a full quota", test: () => inTabs(example, fillsTheQuota) },

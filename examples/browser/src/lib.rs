@@ -64,8 +64,8 @@ async fn serve() -> Result<(), Error> {
 }
 
 impl Cluster {
-    /// This page sees all disks, so it can tell a new cluster from a replica whose disk the browser has deleted. A program
-    /// that sees only its own disk cannot, and must leave the founding to its operator.
+    /// This page sees all disks, so it can tell a new cluster from a replica whose disk the browser has deleted. A
+    /// program that sees only its own disk cannot, and must leave the founding to its operator.
     fn found_if_new(&mut self) -> Result<(), Error> {
         if self.machines.iter().any(|machine| machine.replica.applied_index() > 0) {
             return Ok(());

@@ -31,7 +31,8 @@ impl StateMachine for Map {
     }
 }
 
-/// Creates a cluster on the disk of its first member. Call it once, and never because a disk is empty: a wiped disk is too.
+/// Creates a cluster on the disk of its first member. Call it once, and never because a disk is empty: a wiped disk is
+/// too.
 pub fn found(initial_members: &[u64], disk: &mut Disk) -> Result<(), Error> {
     let config = ReplicaConfig::new(initial_members[0], initial_members);
     Replica::found(disk, DIRECTORY, &config, &Map::default())

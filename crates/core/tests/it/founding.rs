@@ -105,7 +105,7 @@ fn founding_ends_although_all_replicas_restart_after_any_message() {
 
 #[test]
 fn power_cut_in_found_founds_entirely_or_not_at_all() {
-    let found = |disk: &mut Disk, _: &mut ()| -> Outcome {
+    let found = |disk: &mut Disk, (): &mut ()| -> Outcome {
         let store = Store::open(disk, "/db")?;
         Ok(Replica::found(disk, "/log", &ReplicaConfig::new(1, &[1, 2]), &store)?)
     };
@@ -185,7 +185,10 @@ fn survivor_founds_a_new_cluster_although_a_power_cut_hits_a_member_with_an_old_
             match network.replicas.get_mut(&1).unwrap().work(disk) {
                 Ok(output) if output.messages.is_empty() => break false,
                 Ok(output) => {
-                    output.messages.iter().for_each(|it| network.replica(2).receive(&it.1).unwrap())
+                    output
+                        .messages
+                        .iter()
+                        .for_each(|it| network.replica(2).receive(&it.1).unwrap());
                 }
                 Err(_) => break true,
             }

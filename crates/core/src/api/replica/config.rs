@@ -23,9 +23,9 @@ pub struct ReplicaConfig {
     pub id: NodeId,
     /// The voters of a new cluster, for [`Replica::found`](crate::Replica::found). The first of them founds it.
     ///
-    /// For [`Replica::open`](crate::Replica::open), keep the list or leave it empty: the members come from the disk or from
-    /// the leader. With the list, a replica on an empty disk rejects a cluster that was founded with other members. It is
-    /// empty for a replica that joins later.
+    /// For [`Replica::open`](crate::Replica::open), keep the list or leave it empty: the members come from the disk or
+    /// from the leader. With the list, a replica on an empty disk rejects a cluster that was founded with other
+    /// members. It is empty for a replica that joins later.
     pub initial_members: Vec<NodeId>,
     /// A follower campaigns after one to two times this many ticks without a leader. The default is 10, and the minimum 2.
     /// The leader sends a heartbeat at each tick.

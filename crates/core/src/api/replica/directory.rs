@@ -183,7 +183,8 @@ fn find_loss(
     })
 }
 
-/// Gives the only voter a log to continue from. A state machine on the disk still has the commands that the log has lost.
+/// Gives the only voter a log to continue from. A state machine on the disk still has the commands that the log has
+/// lost.
 fn replace_lost_log(
     disk: &mut Disk,
     wal: &mut Wal,

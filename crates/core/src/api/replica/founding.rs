@@ -6,8 +6,8 @@
 //! ```
 //!
 //! `found` only saves a snapshot, which is atomic. `directory.rs` derives the rest from that snapshot. Until the last
-//! promotion, `Identity::is_founding` holds requests back. A founder that is wiped and founds again therefore acknowledges
-//! nothing, because the other initial members already belong to a cluster.
+//! promotion, `Identity::is_founding` holds requests back. A founder that is wiped and founds again therefore
+//! acknowledges nothing, because the other initial members already belong to a cluster.
 
 use raft::NodeId;
 
@@ -20,13 +20,15 @@ impl<M: StateMachine> Replica<M> {
     /// [`open`](Replica::open) all initial members. The cluster has a leader once they all have received the state of
     /// `machine`, which can come from a backup.
     ///
-    /// **Call it once for a cluster, when you set it up, and never because a disk is empty.** A wiped disk is empty too,
-    /// and needs only `open`. List all members that you plan to have: a second founding then acknowledges nothing while
-    /// one of them still has its log, and [`receive`](Replica::receive) reports the mistake. A list of one has no such guard.
+    /// **Call it once for a cluster, when you set it up, and never because a disk is empty.** A wiped disk is empty
+    /// too, and needs only `open`. List all members that you plan to have: a second founding then acknowledges nothing
+    /// while one of them still has its log, and [`receive`](Replica::receive) reports the mistake. A list of one has no
+    /// such guard.
     ///
-    /// The call returns [`Error::Invalid`] for any other replica, and for a directory that has belonged to a cluster. After a
-    /// power cut in the call, the cluster is founded entirely or not at all, so call it again and accept that error. If a
-    /// log is lost before the first write, the founding may never end: delete all directories, and start again.
+    /// The call returns [`Error::Invalid`] for any other replica, and for a directory that has belonged to a cluster.
+    /// After a power cut in the call, the cluster is founded entirely or not at all, so call it again and accept that
+    /// error. If a log is lost before the first write, the founding may never end: delete all directories, and start
+    /// again.
     ///
     /// ```
     /// use quorarium_core::{Disk, Error, Replica, ReplicaConfig, Store};
@@ -55,7 +57,8 @@ impl<M: StateMachine> Replica<M> {
         disk.undo_on_error(|disk| directory::found(disk, directory, config, machine))
     }
 
-    /// Returns the initial member to promote now. Two voters survive no lost log, so that step waits until the next can follow.
+    /// Returns the initial member to promote now. Two voters survive no lost log, so that step waits until the next can
+    /// follow.
     pub(super) fn next_founding_voter(&self) -> Option<NodeId> {
         if !self.state.identity.is_founding {
             return None;

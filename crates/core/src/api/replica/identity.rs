@@ -50,7 +50,8 @@ impl Identity {
 }
 
 pub(super) fn founded_twice() -> Error {
-    let text = "the cluster was founded twice: delete the directories of the founding that has no leader, and open them again";
+    let text = "the cluster was founded twice: delete the directories of the founding \
+                that has no leader, and open them again";
     Error::Malformed(text.to_owned())
 }
 

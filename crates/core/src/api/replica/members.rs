@@ -17,14 +17,14 @@ use crate::api::error::require;
 use crate::{Error, Event, StateMachine};
 
 impl<M: StateMachine> Replica<M> {
-    /// Adds a voter, or promotes a learner. The member is a learner until it has [caught up](Replica::is_catching_up), so
-    /// start it with [`open`](Replica::open) on an empty disk. The request ends with [`Event::MembersChanged`] once the
-    /// member votes. After [`Event::Interrupted`], it may still be a learner: ask the next leader again. To give up, remove
-    /// the member.
+    /// Adds a voter, or promotes a learner. The member is a learner until it has [caught up](Replica::is_catching_up),
+    /// so start it with [`open`](Replica::open) on an empty disk. The request ends with [`Event::MembersChanged`] once
+    /// the member votes. After [`Event::Interrupted`], it may still be a learner: ask the next leader again. To give
+    /// up, remove the member.
     ///
-    /// A change is [`Error::Busy`] while another change is uncommitted, and so is a second request for this voter. It is
-    /// also busy unless a majority of the voters, and of the voters that would remain, has caught up and has responded
-    /// within an election timeout.
+    /// A change is [`Error::Busy`] while another change is uncommitted, and so is a second request for this voter. It
+    /// is also busy unless a majority of the voters, and of the voters that would remain, has caught up and has
+    /// responded within an election timeout.
     ///
     /// ```
     /// use quorarium_core::{Event, Store, TestCluster};
@@ -51,14 +51,15 @@ impl<M: StateMachine> Replica<M> {
         Ok(request)
     }
 
-    /// Adds a member that receives the log but does not vote, or demotes a voter. It ends with [`Event::MembersChanged`] or
-    /// [`Event::Interrupted`], and can be busy like [`Replica::add_voter`].
+    /// Adds a member that receives the log but does not vote, or demotes a voter. It ends with
+    /// [`Event::MembersChanged`] or [`Event::Interrupted`], and can be busy like [`Replica::add_voter`].
     pub fn add_learner(&mut self, id: NodeId) -> Result<u64, Error> {
         self.make_non_voter(ConfChangeType::AddLearnerNode, id)
     }
 
-    /// Like [`Replica::add_learner`], but removes a member. A leader that removes itself steps down. Keep it running until
-    /// there is a new leader, because the others may still need its vote. [`Replica::transfer_leadership`] avoids that wait.
+    /// Like [`Replica::add_learner`], but removes a member. A leader that removes itself steps down. Keep it running
+    /// until there is a new leader, because the others may still need its vote. [`Replica::transfer_leadership`] avoids
+    /// that wait.
     pub fn remove_member(&mut self, id: NodeId) -> Result<u64, Error> {
         self.make_non_voter(ConfChangeType::RemoveNode, id)
     }
@@ -107,7 +108,8 @@ impl<M: StateMachine> Replica<M> {
         self.count_current(&[id]) == 1 && self.replicated_index(id) >= Some(index)
     }
 
-    /// Takes step 2 or 3 for one member, and returns whether that has appended an entry. All committed entries must be applied.
+    /// Takes step 2 or 3 for one member, and returns whether that has appended an entry. All committed entries must be
+    /// applied.
     pub(super) fn advance_promotions(&mut self) -> Result<bool, Error> {
         let is_idle = self.requests.promotions().is_empty() && !self.state.identity.is_founding;
         if is_idle || !self.has_own_commit() || self.is_transferring() {

@@ -107,9 +107,9 @@ impl<M: StateMachine> Replica<M> {
 
     /// Takes a message from the [`Output`] of another replica.
     ///
-    /// These are [`Error::Malformed`] and change nothing: damaged bytes, and a message for another replica or from another
-    /// cluster. Until a leader has admitted this replica, only the list of initial members tells clusters apart. The network
-    /// must keep out forged messages.
+    /// These are [`Error::Malformed`] and change nothing: damaged bytes, and a message for another replica or from
+    /// another cluster. Until a leader has admitted this replica, only the list of initial members tells clusters
+    /// apart. The network must keep out forged messages.
     pub fn receive(&mut self, message: &[u8]) -> Result<(), Error> {
         let packet = wire::decode(message)?;
         if packet.to != self.id() {

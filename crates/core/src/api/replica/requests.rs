@@ -18,7 +18,8 @@ pub(super) struct Promotion {
     pub(super) index: u64,
 }
 
-/// Proposals are in the order of their entries, and reads in the order of their numbers. Raft answers them in that order.
+/// Proposals are in the order of their entries, and reads in the order of their numbers. Raft answers them in that
+/// order.
 #[derive(Debug, Default)]
 pub(super) struct Requests {
     last: u64,

@@ -13,8 +13,8 @@ use crate::{Disk, ElectionTimeouts, Error, Output, Recovered, ReplicaConfig, Sta
 
 impl<M: StateMachine> Replica<M> {
     /// Recovers the replica in a directory. The directory has a [`Wal`](crate::Wal), and the files `id` and
-    /// `replica.state`. **It never starts a cluster:** in an empty directory, the replica waits for a leader that has it as a
-    /// member. A new cluster needs [`Replica::found`].
+    /// `replica.state`. **It never starts a cluster:** in an empty directory, the replica waits for a leader that has
+    /// it as a member. A new cluster needs [`Replica::found`].
     ///
     /// Pass `machine` in its initial state, or as it was opened from the disk. The call restores the last snapshot, and
     /// then applies the commands that this replica knew to be committed.

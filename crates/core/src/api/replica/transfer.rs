@@ -21,8 +21,8 @@ impl<M: StateMachine> Replica<M> {
     /// ends with [`Event::LeadershipTransferred`], or within two election timeouts with [`Event::Interrupted`].
     ///
     /// Until this leader steps down or gives up, its proposals and changes of members are [`Error::Busy`]. So is a second
-    /// transfer, and a transfer to a voter that has not [caught up](Replica::is_catching_up), or has not responded within
-    /// an election timeout. A transfer to the leader itself succeeds at once, so a retry is safe.
+    /// transfer, and a transfer to a voter that has not [caught up](Replica::is_catching_up), or has not responded
+    /// within an election timeout. A transfer to the leader itself succeeds at once, so a retry is safe.
     ///
     /// ```
     /// use quorarium_core::{Store, TestCluster};

@@ -31,7 +31,8 @@ const TYPES: [MessageType; 10] = [
     MessageType::TimeoutNow,
 ];
 
-/// The types of the messages that Raft does not have. Earlier releases have used the types 100 and 101, and the fields 26 and 27.
+/// The types of the messages that Raft does not have. Earlier releases have used the types 100 and 101, and the fields
+/// 26 and 27.
 const REJOIN: u32 = 102;
 const ADMIT: u32 = 103;
 

@@ -18,8 +18,8 @@ pub(super) type Failure = String;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Faults {
     None,
-    /// Any replica loses its log, but only while a majority of the voters has lost nothing, so the cluster must recover. After
-    /// any other loss during the founding, the operator starts again.
+    /// Any replica loses its log, but only while a majority of the voters has lost nothing, so the cluster must
+    /// recover. After any other loss during the founding, the operator starts again.
     All,
     /// Any replicas lose their logs. The cluster may stop, but must not contradict itself.
     AnyLoss,

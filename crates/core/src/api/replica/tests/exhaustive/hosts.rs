@@ -1,5 +1,5 @@
-//! Numbers the states of single replicas, and remembers the result of each input in each state. A search then runs the real
-//! code once for each such pair, however many states of the cluster contain it.
+//! Numbers the states of single replicas, and remembers the result of each input in each state. A search then runs the
+//! real code once for each such pair, however many states of the cluster contain it.
 //!
 //! A replica cannot be cloned, so a state is rebuilt by replaying the inputs that first led to it.
 
@@ -51,7 +51,9 @@ pub(super) enum Rule {
 /// What the checks need of a state.
 #[derive(Debug, Default)]
 pub(super) struct View {
+    /// The applied commands. Each starts with its index.
     pub(super) writes: Vec<u8>,
+    pub(super) applied: u64,
     /// Its term, if it takes requests.
     pub(super) leads_in: Option<u64>,
     pub(super) is_raft_leader: bool,
@@ -183,7 +185,7 @@ impl Hosts {
                 .try_for_each(|_| if replica.node.has_ready() { Ok(()) } else { replica.tick() }),
             Input::Write => {
                 let last = replica.node.log().last_id();
-                let command = [replica.nonce, last.term, last.index].map(u64::to_le_bytes);
+                let command = [last.index + 1, last.term, replica.nonce].map(u64::to_le_bytes);
                 replica.propose(command.as_flattened()).map(drop)
             }
             Input::AddVoter(node_id) if self.disabled == Some(Rule::VoterStartsAsLearner) => {
@@ -256,6 +258,7 @@ impl Host {
         let raft::ConfState { voters, learners, .. } = replica.members();
         View {
             writes: replica.machine.0.clone(),
+            applied: replica.applied,
             leads_in: replica.leading_term().filter(|_| replica.leader().is_some()),
             is_raft_leader: replica.leading_term().is_some(),
             is_catching_up: replica.is_catching_up(),

@@ -4,9 +4,9 @@
 //! election timeout, a heartbeat, a write, a change of members, or the messages that an earlier round has delayed. Its
 //! messages reach any one set of replicas, in the order in which they were sent, and the round ends after any of them.
 //!
-//! In every state, all replicas have applied the same writes, and no term has two leaders. From every state, the cluster
-//! also recovers, unless it has lost more logs than the docs allow. Power cuts within a `work`, damaged files, reads and
-//! other orders of messages are left to the seeded tests.
+//! In every state, all replicas have applied the same writes, and no term has two leaders. From every state, the
+//! cluster also recovers, unless it has lost more logs than the docs allow. Power cuts within a `work`, damaged files,
+//! reads and other orders of messages are left to the seeded tests.
 
 mod hosts;
 mod search;
@@ -70,8 +70,8 @@ fn no_schedule_of_four_replicas_loses_a_write_or_stops_them() {
 #[ignore = "long tier: exhaustive"]
 fn each_rule_is_needed() {
     for (rule, scenario, expected) in [
-        (Rule::EmptyReplicaWaits, THREE, "has applied other writes"),
-        (Rule::BarrierIsCommitted, THREE, "has applied other writes"),
+        (Rule::EmptyReplicaWaits, THREE, "has lost a write"),
+        (Rule::BarrierIsCommitted, THREE, "has lost a write"),
         (Rule::VoterStartsAsLearner, FOURTH, "never recovers"),
         (Rule::FoundingTakesNoRequests, FOUNDING, "has applied other writes"),
     ] {

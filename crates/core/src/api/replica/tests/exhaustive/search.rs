@@ -45,14 +45,14 @@ struct Cluster {
     budget: Budget,
     /// The longest sequence of writes that a replica has applied.
     writes: Vec<u8>,
-    promise: Promise,
+    guarantee: Guarantee,
     /// The last wiped replica, until it has caught up.
     lost: Option<NodeId>,
 }
 
-/// What the docs promise from here on, beside safety.
+/// What the docs guarantee from here on, beside safety.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Promise {
+enum Guarantee {
     Nothing,
     /// The cluster recovers. It may have under three voters, now or later.
     Recovery,
@@ -68,7 +68,7 @@ pub(super) struct Search {
     scenario: Scenario,
     hosts: Hosts,
     visited: BTreeSet<Cluster>,
-    /// The states of the replicas, with the writes and whether recovery is promised, that have passed `recover`.
+    /// The states of the replicas, with the writes and whether recovery is guaranteed, that have passed `recover`.
     recovered: BTreeSet<(Vec<StateId>, Vec<u8>, bool)>,
     queue: VecDeque<(Cluster, Rc<Trace>)>,
 }
@@ -103,7 +103,7 @@ impl Search {
             delayed: Vec::new(),
             budget: self.scenario.budget,
             writes: Vec::new(),
-            promise: Promise::RecoveryWhileGrowing,
+            guarantee: Guarantee::RecoveryWhileGrowing,
             lost: None,
         };
         for id in self.ids() {
@@ -174,9 +174,9 @@ impl Search {
         } else {
             cluster.budget.wipes -= 1;
             let is_only_loss = cluster.lost.replace(id).is_none_or(|lost| lost == id);
-            let is_spare = cluster.promise == Promise::RecoveryFromOneLoss && is_only_loss;
+            let is_spare = cluster.guarantee == Guarantee::RecoveryFromOneLoss && is_only_loss;
             if !is_spare || input == Input::Found {
-                cluster.promise = Promise::Nothing;
+                cluster.guarantee = Guarantee::Nothing;
             }
         }
         self.step(&mut cluster, id, input)?;
@@ -234,8 +234,9 @@ impl Search {
         if matches!(input, Input::AddLearner(it) | Input::Remove(it) if voters.contains(&it))
             && voters.len() <= 3
         {
-            let promise = if cluster.lost.is_some() { Promise::Nothing } else { Promise::Recovery };
-            cluster.promise = cluster.promise.min(promise);
+            let guarantee =
+                if cluster.lost.is_some() { Guarantee::Nothing } else { Guarantee::Recovery };
+            cluster.guarantee = cluster.guarantee.min(guarantee);
         }
         let state = &mut cluster.hosts[position(id)];
         let step = self.hosts.step(*state, input).map_err(|it| format!("replica {id}: {it}"))?;
@@ -247,6 +248,13 @@ impl Search {
         } else if !cluster.writes.starts_with(&view.writes) {
             return Err(format!("replica {id} has applied other writes"));
         }
+        for other in self.ids() {
+            let View { writes, applied, .. } = self.view(cluster, other);
+            let next_write = cluster.writes[writes.len()..].first_chunk();
+            if next_write.is_some_and(|index| u64::from_le_bytes(*index) <= *applied) {
+                return Err(format!("replica {other} has lost a write"));
+            }
+        }
         let is_rival = |other| other != id && self.view(cluster, other).leads_in == view.leads_in;
         if view.leads_in.is_some() && self.ids().any(is_rival) {
             return Err(format!("replica {id} is the second leader of its term"));
@@ -257,10 +265,10 @@ impl Search {
             matches!(event, Event::Applied(..)) && self.scenario.founders >= 3
                 || matches!(event, Event::MembersChanged(_)) && view.voters.len() >= 3
         };
-        if cluster.promise == Promise::RecoveryWhileGrowing
+        if cluster.guarantee == Guarantee::RecoveryWhileGrowing
             && step.events.iter().any(has_three_voters)
         {
-            cluster.promise = Promise::RecoveryFromOneLoss;
+            cluster.guarantee = Guarantee::RecoveryFromOneLoss;
         }
         Ok(step.sent.clone())
     }
@@ -274,14 +282,14 @@ impl Search {
         Err(format!("the messages of {input:?} on {id} never end"))
     }
 
-    /// Ends all faults. A new write exposes a lost write, and must reach all members if recovery is promised.
+    /// Ends all faults. A new write exposes a lost write, and must reach all members if recovery is guaranteed.
     fn recover(&mut self, cluster: &Cluster) -> Result<(), String> {
-        let is_promised = cluster.promise != Promise::Nothing;
-        if !self.recovered.insert((cluster.hosts.clone(), cluster.writes.clone(), is_promised)) {
+        let is_guaranteed = cluster.guarantee != Guarantee::Nothing;
+        if !self.recovered.insert((cluster.hosts.clone(), cluster.writes.clone(), is_guaranteed)) {
             return Ok(());
         }
         let mut cluster = cluster.clone();
-        let passes = if is_promised { RECOVERY_PASSES } else { 1 };
+        let passes = if is_guaranteed { RECOVERY_PASSES } else { 1 };
         for id in (0..passes).flat_map(|_| 1..=self.scenario.replicas).collect::<Vec<_>>() {
             if !self.ids().any(|id| self.view(&cluster, id).is_raft_leader) {
                 self.settle(&mut cluster, id, Input::Timeout)?;
@@ -292,7 +300,7 @@ impl Search {
                 }
             }
         }
-        if is_promised { Err("the cluster never recovers".to_owned()) } else { Ok(()) }
+        if is_guaranteed { Err("the cluster never recovers".to_owned()) } else { Ok(()) }
     }
 
     /// Returns whether this replica leads, and has brought a new write to all its members.
