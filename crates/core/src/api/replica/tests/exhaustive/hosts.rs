@@ -54,6 +54,8 @@ pub(super) struct View {
     /// The applied commands. Each starts with its index.
     pub(super) writes: Vec<u8>,
     pub(super) applied: u64,
+    /// Whether it has applied its whole log, and has no promotion left.
+    pub(super) is_idle: bool,
     /// Its term, if it takes requests.
     pub(super) leads_in: Option<u64>,
     pub(super) is_raft_leader: bool,
@@ -259,6 +261,8 @@ impl Host {
         View {
             writes: replica.machine.0.clone(),
             applied: replica.applied,
+            is_idle: replica.applied == replica.node.log().last_index()
+                && replica.requests.promotions().is_empty(),
             leads_in: replica.leading_term().filter(|_| replica.leader().is_some()),
             is_raft_leader: replica.leading_term().is_some(),
             is_catching_up: replica.is_catching_up(),

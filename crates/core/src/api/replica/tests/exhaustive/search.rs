@@ -261,9 +261,12 @@ impl Search {
         }
 
         cluster.lost.take_if(|lost| *lost == id && !view.is_catching_up);
+        // The event of one promotion says nothing about a second promotion, whose request has not ended.
         let has_three_voters = |event: &Event<()>| {
             matches!(event, Event::Applied(..)) && self.scenario.founders >= 3
-                || matches!(event, Event::MembersChanged(_)) && view.voters.len() >= 3
+                || matches!(event, Event::MembersChanged(_))
+                    && view.voters.len() >= 3
+                    && view.is_idle
         };
         if cluster.guarantee == Guarantee::RecoveryWhileGrowing
             && step.events.iter().any(has_three_voters)
