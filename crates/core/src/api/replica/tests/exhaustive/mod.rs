@@ -73,7 +73,11 @@ fn each_rule_is_needed() {
         (Rule::EmptyReplicaWaits, THREE, "has lost a write"),
         (Rule::BarrierIsCommitted, THREE, "has lost a write"),
         (Rule::VoterStartsAsLearner, FOURTH, "never recovers"),
-        (Rule::FoundingTakesNoRequests, FOUNDING, "has applied other writes"),
+        (
+            Rule::FoundingTakesNoRequests,
+            Scenario { founds_again: true, ..THREE },
+            "has applied other writes",
+        ),
     ] {
         let violation = Search::run(scenario, Some(rule)).unwrap_err();
         assert!(violation.contains(expected), "{rule:?}: {violation}");
