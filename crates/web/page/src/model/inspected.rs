@@ -328,7 +328,7 @@ impl Inspected {
                 .into_iter()
                 .find(|(panel, _)| *panel == self.tab)
                 .map(|(_, opened)| opened),
-            masks_secrets: false,
+            masks_secrets: !self.is_revealed,
             stage: self.stage,
             record: self.record.map(|record| (record.segment, record.offset)),
             entry: self.entry,

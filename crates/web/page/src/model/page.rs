@@ -413,7 +413,6 @@ impl Page {
         }
         let has_stages = self.navigation.layout == Layout::Workbench || self.reads_run();
         let mut query = self.inspected.query(node, self.engine);
-        query.masks_secrets = self.kind.rules().may_hold_secrets && !self.inspected.is_revealed;
         query.message = self.shown_message();
         query.has_extents = self.picture() == Some(View::Servers);
         query.has_storage &= self.view() != Some(View::OverTime);

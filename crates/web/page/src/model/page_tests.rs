@@ -79,7 +79,8 @@ fn pictures_carry_only_the_list_that_is_on_the_screen() {
 fn real_data_is_masked_until_it_is_revealed() {
     let masks = |page: &Page| page.selection().query.masks_secrets;
     let page = draw(Page::default(), |_| {});
-    assert!(!masks(&page));
+    // The first frame of real data is built before the page learns its kind.
+    assert!(masks(&page));
     let page = page.after(PageEvent::Worker(Event::Kind(RunKind::Disks)));
     assert!(masks(&page));
     let page = page.after(PageEvent::Reveal(true));

@@ -56,7 +56,9 @@ impl Run {
         let keys = Window { rows: query.keys.rows.min(ROWS_MAX), ..query.keys };
         let servers = 1..=self.crashed().unwrap_or(self.world()).spec().nodes;
         let node = query.node.filter(|node| servers.contains(&node.0));
-        Query { node, keys, ..query }
+        // A simulated cluster has no secrets, and lessons show its password hashes.
+        let masks_secrets = query.masks_secrets && self.kind.rules().may_hold_secrets;
+        Query { node, keys, masks_secrets, ..query }
     }
 
     /// Shows a story's run without its injected bugs beside it, or hides that run.

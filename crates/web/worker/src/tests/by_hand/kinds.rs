@@ -1,8 +1,9 @@
 //! Walks the table of [kinds](RunKind): each kind goes through a change, a reload and a second tab.
 
 use sim::scenario::{Action, Line};
+use sim::view::Query;
 use web_protocol::reader::Backup;
-use web_protocol::{Saved, StepsAct};
+use web_protocol::{Saved, Selection, StepsAct};
 
 use super::*;
 
@@ -166,5 +167,25 @@ fn a_challenge_with_real_requests_is_saved_only_on_request() {
             tab.change_by_hand();
         }
         assert!(tab.kind == RunKind::Recording && tab.session.needs_warning(), "{rename}");
+    }
+}
+
+#[test]
+fn only_a_kind_that_may_hold_secrets_masks_an_opened_record() {
+    for kind in [RunKind::Own, RunKind::Scenario, RunKind::Recording, RunKind::Disks] {
+        let mut tab = open(kind);
+        tab.output("etcdctl put /registry/secrets/a/b zqzqzqzq");
+        let mut shows = |masks_secrets| {
+            let opened = Some(sim::view::Opened::Log);
+            let node = Some(sim::Node(1));
+            let query =
+                Query { node, has_storage: true, opened, masks_secrets, ..Query::default() };
+            tab.command(Command::Select(Selection { query, ..Selection::default() }));
+            let record = tab.frame().view.storage.and_then(|storage| storage.wal.opened);
+            let bytes = record.expect("the newest entry is open").row.piece.bytes;
+            String::from_utf8_lossy(&bytes).contains("zqzq")
+        };
+        assert!(shows(false), "{kind:?}");
+        assert_eq!(shows(true), !kind.rules().may_hold_secrets, "{kind:?}");
     }
 }
