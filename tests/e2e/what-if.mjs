@@ -56,9 +56,11 @@ async function crashEarlier(reader, screen) {
   await until("no question", async () => !(await asks(page)));
   await accessible(reader, "an edited run");
 
+  const steps = await page.locator(".step-text").allInnerTexts();
   await page.reload();
-  await shows(page, ".play-stages [aria-current]", "Replay WAL");
   await shows(page, ".step-outcome", "was “gets dog”, now “gets cat”");
+  if (screen === "phone") await reader.press("Show all");
+  same(await page.locator(".step-text").allInnerTexts(), steps, "the steps after a reload");
   await picture(reader, screen, "what-if-reloaded");
   await reader.press("Back to the original");
   await shows(page, ".step-outcome", /^gets dog$/);

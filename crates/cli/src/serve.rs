@@ -28,7 +28,6 @@ use crate::{do_command, link};
 
 /// Run a simulated cluster that real clients can connect to.
 #[derive(Debug, clap::Parser)]
-#[expect(clippy::struct_excessive_bools, reason = "each is an option of the command line")]
 pub(crate) struct Arguments {
     /// Scenario with the cluster and scheduled faults [default: three etcd servers].
     #[arg(value_name = "FILE.scn")]

@@ -34,7 +34,9 @@ pub(super) fn run(files: &[PathBuf], is_json: bool, consent: Consent) -> Result<
     }
     let summary = Summary::merge(summaries)?;
     seeds.sort_by_key(Line::seed);
-    seeds.iter_mut().for_each(|line| line.withhold_links(consent));
+    for line in &mut seeds {
+        line.withhold_links(consent);
+    }
     let mut output = Output::new();
     seeds.iter().try_for_each(|line| line.write(is_json, &mut output))?;
     summary.write(is_json, &mut output)?;

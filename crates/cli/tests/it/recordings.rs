@@ -158,7 +158,7 @@ fn an_empty_file_is_used_by_one_run_only() {
 #[test]
 fn a_recording_may_go_to_a_pipe() {
     let folder = scratch("record-pipe");
-    let mut running = Running::serve(&folder, "--nodes 1 --record /dev/stderr");
+    let mut running = Running::serve(&folder, "--link --nodes 1 --record /dev/stderr");
     running.enter("put a 1");
     write(&folder, "run.scn", &running.end(Signal::TERM).error);
     assert_eq!(acknowledged(&folder), 1);
@@ -180,7 +180,7 @@ fn a_run_that_is_too_long_for_a_link_says_whether_it_was_recorded() {
 #[test]
 fn serve_takes_lines_and_records_after_its_output_is_closed() {
     let folder = scratch("record-closed");
-    let mut running = Running::serve(&folder, "--nodes 1 --record run.scn");
+    let mut running = Running::serve(&folder, "--link --nodes 1 --record run.scn");
     running.output = None;
     running.process.stdin.take().unwrap().write_all(b"put a 1\n\xff\nput b 2\nend\n").unwrap();
     let ended = running.wait();

@@ -55,7 +55,7 @@ fn a_server_that_exits_is_reported_and_one_that_is_killed_is_not() {
 
 #[test]
 fn a_port_that_was_taken_is_reported_and_opened_when_it_is_free() {
-    let running = Running::serve(&scratch("serve-port"), "--speed 20");
+    let running = Running::serve(&scratch("serve-port"), "--link --speed 20");
     let port = running.port + 2;
     running.enter("kill n3");
     // The standard library sets SO_REUSEADDR, as most servers do.
@@ -93,7 +93,7 @@ fn a_client_that_attempts_tls_is_reported_once() {
 
 #[test]
 fn another_host_name_needs_allow_host() {
-    let running = Running::serve(&scratch("serve-host"), "--allow-host etcd");
+    let running = Running::serve(&scratch("serve-host"), "--link --allow-host etcd");
     assert_eq!(get(&mut connect(running.port), "etcd:2379"), "HTTP/1.1 200");
     assert_eq!(get(&mut connect(running.port), "db:2379"), "HTTP/1.1 403");
     let refusal = "quorarium: rejected a request for host db; allow it with `--allow-host NAME`";
@@ -102,7 +102,7 @@ fn another_host_name_needs_allow_host() {
 
 #[test]
 fn the_soft_limit_of_files_is_raised_and_the_hard_one_is_reported() {
-    let script = "ulimit -Sn 64; ulimit -Hn 200; exec \"$0\" serve --port 0";
+    let script = "ulimit -Sn 64; ulimit -Hn 200; exec \"$0\" serve --link --port 0";
     let running = Running::start(&scratch("serve-files"), script);
     let open = fill(running.port, 200);
     assert_eq!(open.len(), 165, "200 less three ports and 32 other files");

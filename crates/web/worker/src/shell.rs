@@ -93,7 +93,7 @@ struct Shell {
     is_embedded: Cell<bool>,
     /// As in [`Command::Tab`].
     has_stopped: Cell<bool>,
-    /// Whether a replay was given up for a command that has yet to open another run.
+    /// Whether a replay was abandoned for a command that has yet to open another run.
     owes_run: Cell<bool>,
     is_resting: Cell<bool>,
     is_changing: Cell<bool>,

@@ -92,7 +92,7 @@ pub trait Request: fmt::Display {
     /// Returns the method of a `call`, whose text has an encoded message.
     fn method(&self) -> Option<&str>;
 
-    /// Returns the text for output. That of a `call` has neither its message nor its token.
+    /// Returns the text for output. It omits the message and the token of a `call`.
     fn without_bytes(&self) -> String {
         self.method().map_or_else(|| self.to_string(), |method| format!("call {method} …"))
     }

@@ -144,10 +144,12 @@ impl NoteLine {
         let has_step =
             scenario.lines.iter().any(|line| matches!(line.statement, Statement::At(..)));
         scenario.lines.iter().any(|line| match &line.statement {
-            Statement::Say(_, _, Remark::Stage(_)) => false,
+            Statement::Say(_, _, Remark::Stage(_))
+            | Statement::At(..)
+            | Statement::AtEnd(_)
+            | Statement::End(_) => false,
             Statement::Say(_, cue, remark) => !has_step || read(cue, remark).is_none(),
             Statement::Comment(text) => !is_translation(text),
-            Statement::At(..) | Statement::AtEnd(_) | Statement::End(_) => false,
         })
     }
 

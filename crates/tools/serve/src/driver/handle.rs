@@ -123,7 +123,7 @@ impl Driver {
     pub(crate) fn send_on_stream(&self, client: u32, on: Node, command: Command) {
         let does = ClientCall::ask(on, command);
         self.unless_ended(|simulation| {
-            simulation.send_on_stream(ExternalAction::real(client, does))
+            simulation.send_on_stream(ExternalAction::real(client, does));
         });
     }
 

@@ -312,6 +312,13 @@ pub(crate) fn focus_element(id: &str) {
     document().get_element_by_id(id).iter().for_each(focus);
 }
 
+/// Focuses the first element that matches a selector, if there is one.
+pub(crate) fn focus_first(selector: &str) {
+    if let Some(element) = find(selector) {
+        focus(&element);
+    }
+}
+
 /// Focuses an element by its id, unless the user has selected text to copy.
 pub(crate) fn focus_unless_selecting(id: &str) {
     if window().get_selection().ok().flatten().is_none_or(|selection| selection.is_collapsed()) {

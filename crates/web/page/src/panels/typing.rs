@@ -35,7 +35,7 @@ pub(super) fn end_wait() -> String {
     field.unchecked_into::<HtmlInputElement>().value()
 }
 
-/// Focuses the first field of a form when the form opens, if `is_asked`. A form that opens by itself leaves the focus.
+/// Focuses the first field of a form when the form opens, if `is_asked`. A form that opens unasked leaves the focus.
 #[hook]
 pub(super) fn use_first_field(form: &NodeRef, is_asked: bool) {
     use_effect_with((form.clone(), is_asked), |(form, is_asked)| {

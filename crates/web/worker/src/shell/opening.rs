@@ -223,7 +223,9 @@ impl Shell {
             Content::Stored(stored) => {
                 self.home.set(Some(store.number));
                 // The page shows the name during a replay.
-                entry.into_iter().for_each(|entry| self.say(&Event::Named(entry)));
+                if let Some(entry) = entry {
+                    self.say(&Event::Named(entry));
+                }
                 let saved = StorageStatus::Persistent {
                     slices: 0,
                     in_flight: 0,

@@ -94,7 +94,7 @@ fn Track(TrackProps { attempt, going_back }: &TrackProps) -> Html {
     let question = going_back.filter(|kept| *kept < count);
     // The button that has led here can be far away.
     use_effect_with(question, |_| {
-        browser::find(".going-back button:last-child").iter().for_each(|it| browser::focus(it));
+        browser::focus_first(".going-back button:last-child");
     });
     let cancel = actions.changing(|| PageEvent::Story(StoryEvent::GoingBack(None)));
     let blames = attempt.verdict.as_ref().map_or(&[][..], |verdict| &verdict.blames);

@@ -99,9 +99,7 @@ pub(super) fn NoteForm(&Props { branch, ref note }: &Props) -> Html {
         // *Make it a question* adds two answers.
         let first_new = if *count == 2 && first_count == 0 { 1 } else { *count };
         if *count > first_count {
-            browser::find(&format!(".step-form .answer:nth-of-type({first_new}) input"))
-                .iter()
-                .for_each(|it| browser::focus(it));
+            browser::focus_first(&format!(".step-form .answer:nth-of-type({first_new}) input"));
         }
     });
     let answer = |(at, text): (usize, &String)| {

@@ -19,11 +19,15 @@ fn recipient_puts_a_step_back_as_its_sender_would() {
         ("Write; Write; Cut Written; restart all; Read", &[2, 1]),
     ] {
         let mut sender = Tab::after_moves("etcd", moves);
-        left_out.iter().for_each(|step| sender.change(StepChange::LeaveOut(*step)));
+        for step in left_out {
+            sender.change(StepChange::LeaveOut(*step));
+        }
         let mut recipient = Tab::of_link(&sender.shared());
         for tab in [&mut sender, &mut recipient] {
             tab.change(slower());
-            left_out.iter().for_each(|_| tab.change(StepChange::PutBack(0)));
+            for _ in left_out {
+                tab.change(StepChange::PutBack(0));
+            }
             let write = tab.list().count - 4;
             assert_eq!(tab.last_stage(write), "Written", "{moves} without {left_out:?}");
         }
