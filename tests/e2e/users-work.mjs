@@ -251,11 +251,17 @@ async function newCluster(visitor) {
 
 async function readInPast(visitor) {
   const { page } = visitor;
-  await visitor.call("seek", (await writeBoth(visitor)).event);
+  const { event } = await writeBoth(visitor);
+  const { event: end } = await visitor.state();
+  await visitor.call("seek", event);
   await page.getByLabel("Key", { exact: true }).fill("a");
   await button(page, "Read").click();
   await visitor.says("The client gets the value 1.");
   for (const line of ["get a c", "etcdctl get a c"]) same(await visitor.type(line), "a\n1", line);
+  await visitor.call("flushed");
+  await visitor.reload();
+  same(await visitor.type("get a c"), "a\n1", "the keys at the saved moment");
+  await visitor.call("seek", end);
   await hasBothAfterReload(visitor);
 }
 
