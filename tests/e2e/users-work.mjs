@@ -259,7 +259,9 @@ async function readInPast(visitor) {
   await visitor.says("The client gets the value 1.");
   for (const line of ["get a c", "etcdctl get a c"]) same(await visitor.type(line), "a\n1", line);
   await visitor.call("flushed");
-  await visitor.reload();
+  // `visitor.reload` would play on.
+  await page.reload();
+  await visitor.ready();
   same(await visitor.type("get a c"), "a\n1", "the keys at the saved moment");
   await visitor.call("seek", end);
   await hasBothAfterReload(visitor);
