@@ -18,6 +18,9 @@ pub struct Piece {
     /// it.
     #[serde(skip)]
     pub bucket: Option<String>,
+    /// Whether `fields` describe the contents of a database page. Any other page is masked whole.
+    #[serde(skip)]
+    pub is_parsed_page: bool,
     /// A one-line description of the contents.
     pub summary: Phrase,
     /// A description of the damage, if any.

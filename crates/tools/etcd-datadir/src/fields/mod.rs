@@ -47,6 +47,13 @@ impl PageKind {
         }
     }
 
+    fn is_parsed(self) -> bool {
+        match self {
+            PageKind::Meta | PageKind::Freelist | PageKind::Branch | PageKind::Leaf => true,
+            PageKind::Free | PageKind::Unreached | PageKind::Damaged => false,
+        }
+    }
+
     /// The name used in [`Piece::kind`].
     pub fn as_str(self) -> &'static str {
         match self {
@@ -119,8 +126,9 @@ pub(super) fn mask(directory: &DataDir, path: &str, piece: &mut Piece) {
         return;
     }
     let file = directory.files().iter().find(|file| file.path == path);
+    let is_snap = file.and_then(crate::read::snap::name).is_some();
     match file.and_then(|file| file.range(piece.offset, piece.length).ok()) {
-        Some(bytes) if piece.kind == "snap" => mask_snap(piece, &bytes),
+        Some(bytes) if is_snap => mask_snap(piece, &bytes),
         Some(bytes) => mask_page(piece, &bytes),
         None => piece.mask_unparsed(0),
     }

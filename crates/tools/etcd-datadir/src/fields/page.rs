@@ -145,6 +145,7 @@ impl Pages {
                     None => self.kind_of_unused(),
                 };
                 piece.kind = kind.as_str().into();
+                piece.is_parsed_page = kind.is_parsed();
                 piece.summary = summary(kind, &piece);
                 let is_wrong = |field: &Field| field.ok == Some(false);
                 if id < 2 && piece.fields.iter().any(is_wrong) {
@@ -168,6 +169,7 @@ pub fn page_piece(bytes: &[u8], offset: u64, bucket: Option<&str>) -> Piece {
     };
     let mut page = Page { bytes, start: offset, prefix: "", out: &mut piece.fields };
     let kind = if let Some(bucket) = bucket { page.tree(bucket) } else { page.meta() };
+    piece.is_parsed_page = kind.is_parsed();
     Piece { kind: kind.as_str().into(), summary: summary(kind, &piece), ..piece }
 }
 

@@ -61,16 +61,15 @@ fn range_of(field: &Bytes, record: &Bytes, start: u64) -> Range<u64> {
 
 /// Masks a database page, or one of its rows. `bytes` start at the piece's offset.
 pub fn mask_page(piece: &mut Piece, bytes: &[u8]) {
-    let is_unparsed = piece.kind == "damaged" || piece.fields.iter().all(|it| it.name == "unused");
-    if is_unparsed {
+    if piece.is_parsed_page {
+        let mut secrets = in_rows(bytes, piece.offset);
+        secrets.extend(damaged_secrets(piece, bytes));
+        piece.mask(&secrets);
+    } else {
         // An overflow page has no header.
         let id = bytes.first_chunk().map(|id| u64::from_le_bytes(*id));
         let has_header = id.and_then(|id| id.checked_mul(piece.length)) == Some(piece.offset);
         piece.mask_unparsed(if has_header { PAGE_HEADER_BYTES } else { 0 });
-    } else {
-        let mut secrets = in_rows(bytes, piece.offset);
-        secrets.extend(damaged_secrets(piece, bytes));
-        piece.mask(&secrets);
     }
 }
 
