@@ -2,11 +2,12 @@
 
 use crate::handmade::{HandmadeDirectory, member};
 use crate::machine::changed;
-use etcd::proto::etcdserverpb::InternalRaftRequest;
-use etcd::proto::rpc::{AlarmMember, AlarmType, PutRequest};
+use etcd::proto::etcdserverpb::{InternalRaftRequest, RequestHeader};
+use etcd::proto::rpc::{self, AlarmMember, AlarmType, PutRequest};
 use etcd_datadir::{
     DamageAt, DamageKind, DataDir, DataFile, ExportAs, RaftRole, Release, Verdict, Verification,
 };
+use files::report::Status;
 use prost::Message as _;
 
 /// What a server of a release makes of a directory.
@@ -298,6 +299,36 @@ fn a_log_that_puts_the_same_again_is_applied_to_the_copy_that_it_continues() {
     assert!(!found.damage.iter().any(is_of_index), "it is right: {found:#?}");
     let repaired = directory.repair(None, 0, Vec::new()).unwrap();
     assert_eq!(repaired.served, Some(22), "both rounds: {repaired:?}");
+}
+
+#[test]
+fn delete_without_permission_during_an_alarm_prevents_a_proof() {
+    let none = InternalRaftRequest::default;
+    for (author, is_proved) in [("root", true), ("bob", false)] {
+        let mut made = lone();
+        for name in ["root", "bob"] {
+            let add = rpc::AuthUserAddRequest { name: name.into(), ..Default::default() };
+            made.request(&InternalRaftRequest { auth_user_add: Some(add), ..none() });
+        }
+        let grant = rpc::AuthUserGrantRoleRequest { user: "root".into(), role: "root".into() };
+        made.request(&InternalRaftRequest { auth_user_grant_role: Some(grant), ..none() });
+        made.request(&InternalRaftRequest {
+            auth_enable: Some(rpc::AuthEnableRequest {}),
+            ..none()
+        });
+        let action = rpc::AlarmAction::Activate.into();
+        let alarm = rpc::AlarmRequest { action, member_id: 1, alarm: AlarmType::Nospace.into() };
+        made.request(&InternalRaftRequest { alarm: Some(alarm), ..none() });
+        let header = Some(RequestHeader { username: author.into(), auth_revision: 99, id: 1 });
+        let delete = rpc::DeleteRangeRequest { key: "a".into(), ..Default::default() };
+        made.request(&InternalRaftRequest { header, delete_range: Some(delete), ..none() });
+
+        let mut files = made.files();
+        files.retain(|file| file.path != "member/snap/db");
+        let repaired = DataDir::from_files(files).unwrap().repair(None, 0, Vec::new()).unwrap();
+        let status = repaired.proof.status;
+        assert_eq!(matches!(status, Status::Proved { .. }), is_proved, "{author}: {status:?}");
+    }
 }
 
 #[test]
