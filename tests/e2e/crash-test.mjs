@@ -1,7 +1,7 @@
 // The crash test of the user's last action: its grid, its switches, and the ways from a cell to a recovery and back.
 
 import { execFileSync } from "node:child_process";
-import { CLI, Visitor, check, same } from "./harness.mjs";
+import { CLI, Visitor, check, chooseDirectory, same } from "./harness.mjs";
 import { accessible, fromTopBar, illegible } from "./looks.mjs";
 import { visit } from "./session.mjs";
 
@@ -135,6 +135,30 @@ async function threeServers(visitor, context) {
   same(await cells(other.page), await cells(page), "the grid of an unsaved run after a recovery");
 }
 
+async function recordingStaysOutOfAddress(visitor) {
+  const { page } = visitor;
+  const addresses = new Set();
+  const buffer = Buffer.from("cluster etcd nodes=1\n1s client 1 on n1 put password hunter2\n");
+  await chooseDirectory(page);
+  await page.locator(".choice input").first().setInputFiles({ name: "run.scn", mimeType: "text/plain", buffer });
+  await page.getByText("External clients").click();
+  await page.locator(".node.leader").waitFor();
+  page.on("framenavigated", (frame) => addresses.add(new URL(frame.url()).hash));
+  await testWrite(visitor);
+  const grid = await cells(page);
+  const recovery = page.locator(".play-stages li", { hasText: "Replay WAL" });
+  await click(page, "Watch this recovery");
+  await recovery.waitFor();
+  await click(page, "Back to the crash test");
+  await filled(page);
+  same(await cells(page), grid, "the grid after the recovery");
+  await page.goForward();
+  await recovery.waitFor();
+  await page.reload();
+  await recovery.waitFor();
+  same([...addresses], ["#workbench/recording"], "the addresses");
+}
+
 async function lesson(visitor) {
   const { page } = visitor;
   await filled(page);
@@ -166,6 +190,10 @@ export const crashTest = [
   {
     claim: "crash test: Close keeps the key and the value that the user has typed",
     test: ({ address }) => visit({ address: `${address}#workbench` }, closeKeepsTypedText),
+  },
+  {
+    claim: "crash test: the address bar gets no link with the requests of real clients",
+    test: ({ address }) => visit({ address: `${address}#workbench` }, recordingStaysOutOfAddress),
   },
   {
     claim: "crash test: on a phone, the grid opens in view",

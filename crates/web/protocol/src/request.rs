@@ -103,7 +103,7 @@ pub enum Request {
     Link,
     /// Answers `Shared`: the links that also have this [screen](Caption::screen).
     Share(String),
-    /// Answers `Link`, to the recovery in the crash test's selected cell, with this screen.
+    /// Answers `Shared`: the link to the recovery in the crash test's selected cell, with this screen.
     Recovery(String),
     /// Answers `Link`: an existing link with a caption.
     Caption(String, Caption),

@@ -13,7 +13,7 @@ use yew::prelude::*;
 
 use crate::actions::api::Imported;
 use crate::bridge::Bridge;
-use crate::model::address::Address;
+use crate::model::address::{Address, HIDDEN_LINK};
 use crate::model::course::Finished;
 use crate::model::page::{Page, Theme};
 use crate::words;
@@ -48,21 +48,36 @@ pub(crate) fn now_ms() -> f64 {
 
 /// Parses the current URL's fragment.
 pub(crate) fn address() -> Address {
-    Address::parse(&window().location().hash().unwrap_or_default())
+    let hash = hidden_link().or_else(|| window().location().hash().ok());
+    Address::parse(&hash.unwrap_or_default())
+}
+
+/// Returns the link that [`set_hidden_link`] has stored in the current entry of the history.
+pub(super) fn hidden_link() -> Option<String> {
+    window().history().and_then(|history| history.state()).ok()?.as_string()
 }
 
 /// Writes an address to the URL, either pushing or replacing a history entry.
 pub(super) fn set_address(address: &Address, is_new_entry: bool) {
+    set_entry(&address.to_string(), &JsValue::NULL, is_new_entry);
+}
+
+/// Makes a link the address of a history entry, but keeps it out of the URL, which browsers list and synchronize.
+pub(super) fn set_hidden_link(link: &str, is_new_entry: bool) {
+    set_entry(HIDDEN_LINK, &link.into(), is_new_entry);
+}
+
+fn set_entry(fragment: &str, state: &JsValue, is_new_entry: bool) {
     let location = window().location();
     let (path, search) =
         (location.pathname().unwrap_or_default(), location.search().unwrap_or_default());
-    let url = format!("{path}{search}{address}");
+    let url = format!("{path}{search}{fragment}");
     // A sandboxed frame cannot change its history, so its URL stays the same.
     let _ = window().history().and_then(|history| {
         if is_new_entry {
-            history.push_state_with_url(&JsValue::NULL, "", Some(&url))
+            history.push_state_with_url(state, "", Some(&url))
         } else {
-            history.replace_state_with_url(&JsValue::NULL, "", Some(&url))
+            history.replace_state_with_url(state, "", Some(&url))
         }
     });
 }

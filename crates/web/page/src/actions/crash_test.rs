@@ -40,8 +40,14 @@ pub(crate) fn watch(actions: &Actions) {
 async fn open_recovery(actions: &Actions) -> Result<(), Refusal> {
     let page = actions.page();
     let screen = page.workbench_screen(None);
-    let Answer::Link(text) = actions.request(Request::Recovery(screen)).await? else {
-        return Ok(());
+    let answer = actions.request(Request::Recovery(screen)).await?;
+    let Answer::Shared { link: text, needs_consent, .. } = answer else { return Ok(()) };
+    let set_link = |link: String, is_new_entry| {
+        if needs_consent {
+            browser::set_hidden_link(&link, is_new_entry);
+        } else {
+            browser::set_address(&Address::Link(link), is_new_entry);
+        }
     };
     // A saved cluster waits for the user's return. The way back to an unsaved run is a link in the history.
     if page.in_memory() && (page.navigation.layout == Layout::Workbench || page.reads_run()) {
@@ -49,10 +55,10 @@ async fn open_recovery(actions: &Actions) -> Result<(), Refusal> {
         if let Answer::Shared { link: grid, .. } = actions.request(Request::Share(screen)).await? {
             let grid = if page.reads_run() { grid } else { grid + IN_WORKBENCH };
             actions.send(Command::Relink(grid.clone()));
-            browser::set_address(&Address::Link(grid), false);
+            set_link(grid, false);
         }
     }
-    browser::set_address(&Address::Link(text.clone() + IN_WORKBENCH), true);
+    set_link(text.clone() + IN_WORKBENCH, true);
     actions.dispatch(PageEvent::Watching);
     actions.request(Request::Open(Source::Text(text))).await?;
     actions.send(Command::Play { speed: None });

@@ -45,12 +45,21 @@ pub(crate) fn use_address(page: &Page, actions: &Actions) {
         ) {
             open(&actions, first);
         }
+        // Entries with hidden links have the same URL, so a move between them changes no fragment.
+        let opener = actions.clone();
+        let hidden = EventListener::new(&browser::window(), "popstate", move |_| {
+            if let Some(link) = browser::hidden_link() {
+                open(&opener, Address::Link(link));
+            }
+        });
         let listener = EventListener::new(&browser::window(), "hashchange", move |event| {
             // By now, a render may have written the previous address over the new one.
             let url = event.unchecked_ref::<HashChangeEvent>().new_url();
-            open(&actions, Address::parse(url.find('#').map_or("", |at| &url[at..])));
+            if browser::hidden_link().is_none() {
+                open(&actions, Address::parse(url.find('#').map_or("", |at| &url[at..])));
+            }
         });
-        move || drop(listener)
+        move || drop((hidden, listener))
     });
     use_effect_with((page.address(), page.navigation.is_loading), move |(wanted, is_loading)| {
         // A story that fails to load keeps its address as it was.

@@ -16,6 +16,9 @@ pub(crate) const TERMINAL: &str = "exercise/terminal";
 /// After a link, this opens its run in the workbench instead of the reader.
 pub(crate) const IN_WORKBENCH: &str = "&workbench";
 
+/// The fragment of a history entry whose link is not in its URL. A copy of that URL opens the workbench.
+pub(crate) const HIDDEN_LINK: &str = "#workbench/recording";
+
 /// A tab of a directory.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Place {
@@ -84,7 +87,7 @@ impl Address {
         match path.split_once('/').unwrap_or((path, "")) {
             ("", "") => Address::Bare,
             ("welcome", "") => Address::Welcome,
-            ("workbench", "") => Address::Workbench,
+            ("workbench", "" | "recording") => Address::Workbench,
             ("directory", place) if place.split('/').take(1).all(is_name) => {
                 Address::Directory(Place::parse(place))
             }

@@ -10,7 +10,7 @@ use sim::world::World;
 use sim_tools::crash_test;
 use sim_tools::crash_test::{CrashTest, Subject};
 use sim_tools::viewer::Viewer;
-use web_protocol::{Caption, CrashTestAct, CrashTestLink, Refusal};
+use web_protocol::{Answer, Caption, CrashTestAct, CrashTestLink, Refusal};
 
 use super::Run;
 
@@ -166,11 +166,13 @@ impl Run {
     }
 
     /// Returns a link to the selected cell's run, at its restart.
-    pub fn link_to_recovery(&self, screen: String) -> Result<String, Refusal> {
+    pub fn link_to_recovery(&self, screen: String) -> Result<Answer, Refusal> {
         let shown = self.crash_test.as_ref().and_then(|open| open.shown.as_ref());
         let (run, _) =
             shown.ok_or_else(|| Refusal::NotPossible { message: say!("no cell is selected") })?;
-        link(run.recorded(), run.restart_event(), &Caption { screen, ..Caption::default() })
+        let caption = Caption { screen, ..Caption::default() };
+        let link = link(run.recorded(), run.restart_event(), &caption)?;
+        Ok(Answer::Shared { link, with_original: None, needs_consent: self.has_real_traffic() })
     }
 }
 

@@ -119,7 +119,7 @@ impl Session {
             Request::StoryStop(text, number) => self.tell(id, story_stop(&text, number)),
             Request::Link => self.tell(id, self.run.link().map(Answer::Link)),
             Request::Share(screen) => self.tell(id, self.run.share(&screen)),
-            Request::Recovery(at) => self.tell(id, self.run.link_to_recovery(at).map(Answer::Link)),
+            Request::Recovery(at) => self.tell(id, self.run.link_to_recovery(at)),
             Request::Caption(link, caption) => self.tell(id, captioned(&link, caption)),
             Request::LinkText(link) => self.tell(id, link_text(&link)),
             Request::Keep if self.memory_reason().is_none() => self.tell(id, Ok(Answer::Done)),

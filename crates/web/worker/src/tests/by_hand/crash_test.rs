@@ -26,7 +26,7 @@ impl Tab {
 
     fn link(&mut self, request: Request) -> Link {
         let id = self.ask(request);
-        let Ok(Answer::Link(link)) = self.answer(id) else { panic!("there is a link") };
+        let Ok(Answer::Shared { link, .. }) = self.answer(id) else { panic!("there is a link") };
         Link::decode(&link).expect("our own link")
     }
 }
