@@ -204,11 +204,19 @@ impl Effects {
 }
 
 /// One server. Cloning it is cheap.
-#[derive(Debug, Clone)]
+#[derive(Debug)]
 pub struct Server {
     config: Arc<ServerConfig>,
     seed: u64,
     state: State,
+}
+
+impl Clone for Server {
+    // Each crate that clones a server would compile a derived `clone` again, and enlarge the web app's download.
+    #[inline(never)]
+    fn clone(&self) -> Server {
+        Server { config: Arc::clone(&self.config), seed: self.seed, state: self.state.clone() }
+    }
 }
 
 #[derive(Debug, Clone)]

@@ -5,11 +5,10 @@
 
 use bytes::Bytes;
 use etcd::auth::AuthError;
-use etcd::proto::etcdserverpb::InternalRaftRequest;
+use etcd::proto::LoggedRequest;
 use etcd::request::{Reply, Request, RequestError, user_of_certificate};
 use ordered::SharedMap;
 use phrase::say;
-use prost::Message as _;
 use sim_core::base::Node;
 use sim_core::engine::etcd::Command;
 use sim_core::engine::{AnswerBody, ClientError};
@@ -124,10 +123,8 @@ struct Decision<'a> {
 impl Permissions {
     fn note_token(&mut self, asked: &Request, items: &[Bytes]) {
         let Request::Auth(message) = asked else { return };
-        let login = InternalRaftRequest::decode(message.clone())
-            .ok()
-            .and_then(|request| request.authenticate);
-        if let Some((login, token)) = login.zip(items.first()) {
+        let Ok(LoggedRequest::V3(request)) = LoggedRequest::decode(message) else { return };
+        if let Some((login, token)) = request.authenticate.zip(items.first()) {
             if self.tokens.len() == TOKENS_MAX {
                 self.tokens = SharedMap::new();
             }
