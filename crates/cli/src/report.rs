@@ -216,7 +216,8 @@ impl Answer {
         let EntryKind::Answered(ended) = &entry.what else { return None };
         let Ended { operation, at_ns, .. } = &**ended;
         let console::Answer { ok, output, error, .. } = console::answer_of(ended);
-        let (client, command) = (operation.client.external(), operation.command.without_bytes());
+        let client = operation.client.external();
+        let command = operation.command.without_bytes();
         Some(Answer {
             at_ns: *at_ns,
             client,

@@ -235,7 +235,8 @@ fn follower_gets_a_snapshot_only_after_a_compaction() -> Result<(), Error> {
     for is_compacted in [false, true] {
         let mut nodes = [1, 2, 3].map(|id| node(id, &[1, 2, 3]));
         run(&mut nodes);
-        let (founded, snapshot) = (nodes[2].1.applied_index(), nodes[2].1.snapshot_index());
+        let founded = nodes[2].1.applied_index();
+        let snapshot = nodes[2].1.snapshot_index();
         nodes[0].1.propose(put("a"))?;
         run(&mut nodes[..2]);
         assert_eq!(

@@ -324,8 +324,8 @@ fn an_alarm_suspends_permission_checks_only_before_3_5_36() {
     {
         let mut applier = applier();
         applier.version = version.parse().unwrap();
-        let (action, alarm) = (AlarmAction::Activate.into(), AlarmType::Nospace.into());
-        let alarm = Some(AlarmRequest { action, member_id: 1, alarm });
+        let action = AlarmAction::Activate.into();
+        let alarm = Some(AlarmRequest { action, member_id: 1, alarm: AlarmType::Nospace.into() });
         unasked(&mut applier, 1, InternalRaftRequest { alarm, ..InternalRaftRequest::default() })
             .unwrap();
         assert_eq!((applier.has_alarm(), applier.passes_users()), (true, passes), "{version}");

@@ -51,7 +51,8 @@ impl Forced<'_> {
         wal: &mut Wal,
         disk: &mut Disk,
     ) -> Result<(), WalError> {
-        let (term, commit) = (replay.hard_state.term, replay.hard_state.commit);
+        let term = replay.hard_state.term;
+        let commit = replay.hard_state.commit;
         replay.entries.retain(|entry| entry.index <= commit);
         let members = members(self.members_in_snapshot(), &replay.entries);
         let own = (!members.contains(&self.own_id)).then(|| joins(self.own_id));

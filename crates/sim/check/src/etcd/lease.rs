@@ -644,7 +644,8 @@ mod tests {
     fn overdue_lease_is_late_unless_the_leader_has_revoked_a_batch_of_earlier_leases() {
         // Lease 0 expired at 10 s. The other leases were revoked in the grace period that ends at 30 s.
         let is_late = |revoked: i64, their_expiry_s: u64| {
-            let (mut leases, mut results) = (Leases::default(), CheckResults::new());
+            let mut leases = Leases::default();
+            let mut results = CheckResults::new();
             leases.clocks.insert(LEADER, Clock { now_ns: 30 * SECOND_NS, ..Clock::default() });
             let open: SharedMap<i64, u64> = [(0, 10 * SECOND_NS)].into_iter().collect();
             leases.expiries_at_start = open.clone();

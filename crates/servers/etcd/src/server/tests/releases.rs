@@ -143,7 +143,8 @@ fn forced_start_destroys_a_wal_that_is_behind_the_database() {
         rewind_wal(&mut lab);
         let exit = start(&mut lab, true).expect(version);
         // Two removals follow the four puts, but raft counts them from the end of the WAL.
-        let (id, commit) = (lab.configs[0].id, last + 6);
+        let id = lab.configs[0].id;
+        let commit = last + 6;
         let expected = format!("{id:x} state.commit {commit} is out of range [0, {}]", last + 2);
         assert_eq!(exit, expected, "{version}");
         let exit = start(&mut lab, false).expect(version);

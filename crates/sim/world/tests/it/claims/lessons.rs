@@ -132,7 +132,8 @@ fn data_after_cleanup(stopped: &World, answer: &str) -> Option<Vec<Option<Vec<u8
             .filter_map(|(path, file)| Some((zxid(&file.name)?, path)))
             .collect()
     };
-    let (mut snapshots, logs) = (files_of("snapshot."), files_of("log."));
+    let mut snapshots = files_of("snapshot.");
+    let logs = files_of("log.");
     let (snapshot, _) = snapshots.pop_last().unwrap();
     let first_kept = match answer {
         "All of them" => logs.keys().next(),
