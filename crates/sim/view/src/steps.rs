@@ -28,6 +28,8 @@ pub struct RunRow {
     pub reason: Option<Phrase>,
     /// The outcome or the setting in the original run, if it differs. Different outcomes can have the same words.
     pub was: Option<Phrase>,
+    /// The outcome as it is contrasted with `was`. It can name the servers, which `outcome` leaves out.
+    pub contrasted: Option<Phrase>,
     /// Says that the step was edited or added.
     pub mark: Option<Phrase>,
     /// Says that the stage of a fault is gone.
@@ -37,6 +39,11 @@ pub struct RunRow {
 }
 
 impl RunRow {
+    /// Returns the original and the current outcome or setting, if they differ.
+    pub fn change(&self) -> Option<(&Phrase, &Phrase)> {
+        self.was.as_ref().zip(self.contrasted.as_ref().or(self.outcome.as_ref()))
+    }
+
     /// Whether the row shows a changed setting.
     pub fn is_setting(&self) -> bool {
         self.step.is_none() && self.was.is_some()

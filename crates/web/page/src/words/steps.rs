@@ -71,7 +71,7 @@ pub(crate) fn comparison(
 
 pub(crate) fn last_request(row: &RunRow) -> Option<String> {
     let (step, text, now) = (row.step? + 1, &row.text, row.outcome.as_ref()?);
-    Some(match row.was.as_ref().map(|was| changed(was, now)) {
+    Some(match row.change().map(|(was, now)| changed(was, now)) {
         Some(outcome) => said!("Step {step}, {text}: {outcome}"),
         None => said!("Not changed: step {step}, {text}, “{now}”"),
     })

@@ -101,9 +101,9 @@ impl Steps {
         let change = row.step.and_then(|index| self.change(timeline, commentary, index));
         let Some((was, now)) = change else { return row };
         // The row of a restart also says what it has replayed.
-        let detailed = row.outcome.clone().filter(|_| now.result == StepResult::Serving);
+        let is_detailed = now.result == StepResult::Serving;
         let [was, now] = contrast([was, &now], self.furthest(timeline));
-        RunRow { was: Some(was), outcome: detailed.or(Some(now)), ..row }
+        RunRow { was: Some(was), contrasted: (!is_detailed).then_some(now), ..row }
     }
 
     /// Returns a step's original outcome and its outcome now, if they differ.

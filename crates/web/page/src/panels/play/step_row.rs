@@ -148,8 +148,7 @@ pub(crate) fn words(row: &RunRow) -> Html {
 }
 
 pub(crate) fn outcome(row: &RunRow) -> Html {
-    let both =
-        row.was.as_ref().zip(row.outcome.as_ref()).map(|(was, now)| steps::changed(was, now));
+    let both = row.change().map(|(was, now)| steps::changed(was, now));
     let text = both.or_else(|| row.outcome.as_ref().map(Phrase::spoken));
     html! { <span class={classes!("step-outcome", tone(row))}>{ text }</span> }
 }

@@ -1,6 +1,5 @@
 //! Changes to the steps of a run, and notes. An edited run must equal the run that a user would have made by hand.
 
-use phrase::Phrase;
 use sim::view::{Heading, NoteText, RunRow, StepChange, StepForm, StepsForm, StepsView};
 use web_protocol::{Reopening, StepsAct};
 
@@ -62,7 +61,8 @@ impl Tab {
 
     /// Returns the steps whose outcomes differ from the original, with both outcomes.
     pub(super) fn differences(&mut self) -> Vec<String> {
-        let both = |row: RunRow| Some(format!("{}: {} → {}", row.text, row.was?, row.outcome?));
+        let both =
+            |row: RunRow| row.change().map(|(was, now)| format!("{}: {was} → {now}", row.text));
         self.all_rows().into_iter().filter_map(both).collect()
     }
 
@@ -84,6 +84,19 @@ fn crash_at_another_stage_equals_the_crash_by_hand() {
             assert_eq!(reader.text(), by_hand.text(), "{preset}: {name}");
             let first = if preset == "etcd" { "Appended" } else { "Prepared + Appended" };
             assert_eq!(reader.form(2).was.as_deref(), Some(&*format!("{first} + Written")));
+        }
+    }
+}
+
+#[test]
+fn edited_step_has_the_same_outcome_in_its_link() {
+    for cluster in ["cluster etcd nodes=3 seed=1", "cluster zookeeper nodes=3 seed=1"] {
+        for (fault, outcome) in [("crash", "down"), ("isolate", "done")] {
+            let mut tab = Tab::of_text(&format!("{cluster}\n5s {fault} n2\n"));
+            tab.change(StepChange::Commands(0, vec![format!("{fault} n3")]));
+            let contrast = format!("{outcome} (n2) → {outcome} (n3)");
+            assert!(tab.differences()[0].ends_with(&contrast), "{:?}", tab.differences());
+            assert_eq!(Tab::of_link(&tab.shared()).rows(), tab.rows(), "{cluster}: {fault}");
         }
     }
 }
@@ -365,16 +378,13 @@ fn link_retells_random_edits() {
         sender.change(StepChange::Setting("seed=5".into()));
         let mut reader = Tab::of_link(&sender.shared());
         let told = |tab: &mut Tab| {
-            // Only the sender has the original, so only its rows have settings, and the servers that a fault has hit.
-            let plain = |row: RunRow| {
-                let own = |words: Phrase| words.split(" (n").next().map(|it| it.to_owned().into());
-                RunRow {
-                    outcome: row.outcome.and_then(own),
-                    was: None,
-                    mark: None,
-                    warning: None,
-                    ..row
-                }
+            // Only the sender has the original, so only its rows have settings and changes.
+            let plain = |row: RunRow| RunRow {
+                was: None,
+                contrasted: None,
+                mark: None,
+                warning: None,
+                ..row
             };
             let rows =
                 tab.all_rows().into_iter().filter(|row| !row.is_setting() && row.outcome.is_some());
