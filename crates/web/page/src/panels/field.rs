@@ -23,20 +23,19 @@ pub(super) struct Props {
     pub(super) on_input: Callback<String>,
 }
 
+// yew-fmt cannot parse the `~` of a property.
+#[rustfmt::skip]
 #[component]
 pub(super) fn Field(Props { label, name, text, placeholder, prose_max, on_input }: &Props) -> Html {
     use_language();
-    let (field, text) = (use_node_ref(), text.clone());
-    // Unlike the value, the default leaves alone what the user has typed before a late effect.
-    use_effect_with(field.clone(), move |field| {
-        field.cast::<HtmlInputElement>().iter().for_each(|field| field.set_default_value(&text));
-    });
+    // An effect could run after the first keystroke, which would then replace the text.
+    let first = use_memo((), |()| text.clone());
     let oninput = on_input
         .reform(|event: InputEvent| event.target_unchecked_into::<HtmlInputElement>().value());
     let off = prose_max.is_none().then_some("off");
     html! {
         <input
-            ref={field}
+            ~defaultValue={first.as_str()}
             name={name.clone()}
             class={off.map(|_| "mono")}
             aria-label={label.spoken()}
