@@ -50,9 +50,6 @@ impl Cache {
         let stage = query.stage.and_then(|stage| self.stage(world, &subject, stage));
         let mut view = stage.unwrap_or_else(|| current(caches, world, &subject, writes.last()));
         name_members(&mut view, world);
-        if query.masks_secrets {
-            mask_opened_page(&mut view);
-        }
         view.fsyncs = fsyncs(world);
         if subject.server.is_none() || view.stage == Some(Stage::Load) {
             self.show_power_cut(world, world.machine(node), &mut view.wal);
@@ -117,15 +114,6 @@ pub(crate) fn key_of_revision(world: &World, node: Node, revision: u64) -> Optio
 pub(crate) fn power_cut<'a>(world: &'a World, machine: &Machine) -> Option<&'a Arc<PowerCut>> {
     let cut = world.activity.as_ref()?.storage.last_power_cut(machine.node());
     cut.filter(|cut| cut.boots + u32::from(machine.has_power()) == machine.boots())
-}
-
-fn mask_opened_page(view: &mut StorageView) {
-    if let StateView::Revisions(state) = &mut view.state
-        && let Some(page) = state.tree.as_mut().and_then(|tree| tree.opened.as_mut())
-    {
-        let bytes = page.piece.bytes.clone();
-        etcd_datadir::masking::mask_page(&mut page.piece, &bytes);
-    }
 }
 
 /// Adds the server's name to each field that has a member's ID.

@@ -1,5 +1,6 @@
 //! Tests that an opened record, page or snapshot file of real data can be shown without its secrets.
 
+use files::report::Piece;
 use sim::view::{Opened, PagePick, Query, StateView};
 use sim::{Node, World};
 use sim_tools::viewer::Viewer;
@@ -22,14 +23,18 @@ fn shows(world: &World, masks_secrets: bool, part: &str) -> bool {
         let view = storage(world, query);
         let mut pieces = view.opened_snapshot.map_or_default(|file| file.parts);
         pieces.extend(view.wal.opened.map(|record| record.row.piece));
-        if let StateView::Revisions(state) = view.state {
-            pieces.extend(state.tree.and_then(|tree| tree.opened).map(|page| page.piece));
-        }
-        pieces.iter().any(|piece| {
-            format!("{piece:?}").contains(part)
-                || String::from_utf8_lossy(&piece.bytes).contains(part)
-        })
+        pieces.extend(opened_page(view.state));
+        pieces.iter().any(|piece| has(piece, part))
     })
+}
+
+fn has(piece: &Piece, part: &str) -> bool {
+    format!("{piece:?}").contains(part) || String::from_utf8_lossy(&piece.bytes).contains(part)
+}
+
+fn opened_page(state: StateView) -> Option<Piece> {
+    let StateView::Revisions(state) = state else { return None };
+    Some(state.tree?.opened?.piece)
 }
 
 fn storage(world: &World, query: Query) -> sim::view::StorageView {
@@ -60,5 +65,40 @@ fn masking_removes_secrets_and_hashes_and_keeps_other_values() {
             assert!(!shows(&world, true, secret), "{secret} in {scenario}");
         }
         assert!(shows(&world, true, "visible"), "{scenario}");
+    }
+}
+
+#[test]
+fn damaged_secret_is_masked_in_its_row_and_in_its_page() {
+    const KEY: &str = "/registry/secrets/a/b";
+    let open = |scenario: &str, pick, masks_secrets| {
+        let mut world = world(scenario);
+        world.begin_timeline();
+        run_for(&mut world, 3);
+        let opened = Some(Opened::Database(Some(pick)));
+        let query = Query { opened, masks_secrets, ..Query::default() };
+        opened_page(storage(&world, query).state).expect("the page opens")
+    };
+    // The long value does not fit into the bytes that are shown.
+    for repeats in [4, 200] {
+        let intact = format!("cluster etcd nodes=1\n1s put {KEY} {}", SECRET.repeat(repeats));
+        let revision = PagePick::Revision(2, 0);
+        let row = open(&intact, revision, false);
+        assert!(has(&row, "qzq"));
+        let find = |text: &str| {
+            let at = row.bytes.windows(text.len()).position(|bytes| bytes == text.as_bytes());
+            row.offset + at.expect("the row has it") as u64
+        };
+        // The tags, the lengths and the revisions around the key.
+        let before_key = find(KEY) - 2..find(KEY);
+        for offset in before_key.chain(find(KEY) + KEY.len() as u64..find(SECRET)) {
+            for bit in [0, 6] {
+                let damaged = format!("{intact}\n2s flip n1 member/snap/db {offset} {bit}");
+                for pick in [revision, PagePick::Id(row.offset / 4_096)] {
+                    let piece = open(&damaged, pick, true);
+                    assert!(!has(&piece, "qzq"), "{repeats}: {pick:?}, bit {bit} at {offset}");
+                }
+            }
+        }
     }
 }

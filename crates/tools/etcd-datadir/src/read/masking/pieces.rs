@@ -59,7 +59,7 @@ fn range_of(field: &Bytes, record: &Bytes, start: u64) -> Range<u64> {
     start + first as u64..start + (first + length) as u64
 }
 
-/// Masks a database page, or one of its rows. `bytes` start at the piece's offset.
+/// Masks a whole database page. `bytes` start at the piece's offset.
 pub fn mask_page(piece: &mut Piece, bytes: &[u8]) {
     if piece.is_parsed_page {
         let mut secrets = in_rows(bytes, piece.offset);

@@ -49,6 +49,7 @@ struct Marks {
     /// The revisions that stand out.
     revisions: Vec<u64>,
     pick: Option<PagePick>,
+    masks_secrets: bool,
     /// The offsets of the flipped bytes.
     flipped: Vec<u64>,
     /// The bucket of a damaged row, which a commit may have moved away from those offsets.
@@ -90,6 +91,7 @@ impl Cache {
                 } else {
                     None
                 },
+                masks_secrets: subject.query.masks_secrets,
                 flipped: subject.flips_in(disk, id),
                 damaged_bucket,
             },
@@ -164,9 +166,9 @@ impl<'a> Trees<'a> {
             copies: copies.unwrap_or_default(),
             file: self.strip(metas, damage),
             damage: damage.first().map(Problem::say).or_else(|| self.flip()),
-            opened: pick
-                .zip(now)
-                .and_then(|(pick, now)| opened::page(pick, &now, [kept, Some(&self.durable)])),
+            opened: pick.zip(now).and_then(|(pick, now)| {
+                opened::page(pick, &now, [kept, Some(&self.durable)], self.key.masks_secrets)
+            }),
         }
     }
 

@@ -1,10 +1,13 @@
 //! Reads the selected page: its revisions, and its bytes with their fields.
+//!
+//! The whole page is masked before a part of it is chosen, because only the page shows where a damaged row ends.
 
 use std::ops::Range;
 
 use bolt::{File, Reached};
+use etcd_datadir::masking::mask_page;
 use etcd_datadir::page_piece;
-use files::report::Piece;
+use files::report::{Piece, overlap};
 use phrase::{Say as _, say};
 use sim::view::{OpenedPage, PagePick};
 
@@ -16,11 +19,16 @@ const BYTES_MAX: u64 = 4_096;
 const ROWS_MAX: usize = 128;
 
 /// Opens a page of the first tree that has it, or else a meta page or a free page of `file`.
-pub(super) fn page(pick: PagePick, file: &File, trees: [Option<&Tree>; 2]) -> Option<OpenedPage> {
+pub(super) fn page(
+    pick: PagePick,
+    file: &File,
+    trees: [Option<&Tree>; 2],
+    masks_secrets: bool,
+) -> Option<OpenedPage> {
     if let Some((tree, page)) =
         trees.into_iter().flatten().find_map(|tree| Some((tree, tree.find(pick)?)))
     {
-        return in_tree(pick, tree, page);
+        return in_tree(pick, tree, page, masks_secrets);
     }
     let PagePick::Id(id) = pick else { return None };
     let range = range(file, id, 1)?;
@@ -34,13 +42,14 @@ pub(super) fn page(pick: PagePick, file: &File, trees: [Option<&Tree>; 2]) -> Op
         };
         Piece { summary, ..Piece::default() }
     };
-    Some(OpenedPage { id, rows: Vec::new(), piece: part(piece, file, range)?, flipped: Vec::new() })
+    let piece = part(with_bytes(piece, file, &range, masks_secrets)?, range);
+    Some(OpenedPage { id, rows: Vec::new(), piece, flipped: Vec::new() })
 }
 
-fn in_tree(pick: PagePick, tree: &Tree, page: &Reached) -> Option<OpenedPage> {
+fn in_tree(pick: PagePick, tree: &Tree, page: &Reached, masks_secrets: bool) -> Option<OpenedPage> {
     let whole = range(&tree.file, page.id, page.pages)?;
-    let mut piece =
-        page_piece(&tree.file.bytes(whole.clone()).ok()?, whole.start, Some(&page.bucket));
+    let piece = page_piece(&tree.file.bytes(whole.clone()).ok()?, whole.start, Some(&page.bucket));
+    let mut piece = with_bytes(piece, &tree.file, &whole, masks_secrets)?;
     piece.damage = page.kind.as_ref().err().map(|problem| problem.fault.say());
     let pairs = tree.contents(page).unwrap_or_default().pairs;
     let picked = pairs
@@ -54,12 +63,7 @@ fn in_tree(pick: PagePick, tree: &Tree, page: &Reached) -> Option<OpenedPage> {
         piece.fields.retain(|field| !field.name.ends_with(|last: char| last.is_ascii_digit()));
     }
     let rows = (0..).zip(&pairs).filter_map(row).take(ROWS_MAX).collect();
-    Some(OpenedPage {
-        id: page.id,
-        rows,
-        piece: part(piece, &tree.file, shown)?,
-        flipped: Vec::new(),
-    })
+    Some(OpenedPage { id: page.id, rows, piece: part(piece, shown), flipped: Vec::new() })
 }
 
 fn range(file: &File, id: u64, pages: u64) -> Option<Range<u64>> {
@@ -67,14 +71,28 @@ fn range(file: &File, id: u64, pages: u64) -> Option<Range<u64>> {
     Some(id.checked_mul(page_bytes)?..id.checked_add(pages)?.checked_mul(page_bytes)?)
 }
 
-/// Narrows a piece to a range, and adds its bytes.
-fn part(mut piece: Piece, file: &File, range: Range<u64>) -> Option<Piece> {
+fn with_bytes(piece: Piece, file: &File, range: &Range<u64>, masks_secrets: bool) -> Option<Piece> {
+    let bytes = file.bytes(range.clone()).ok()?;
+    let length = range.end - range.start;
+    let mut piece = Piece { offset: range.start, length, bytes: bytes.to_vec(), ..piece };
+    if masks_secrets {
+        mask_page(&mut piece, &bytes);
+    }
+    Some(piece)
+}
+
+/// Narrows a piece to a range within it.
+fn part(mut piece: Piece, range: Range<u64>) -> Piece {
     let shown = range.start..range.end.min(range.start.saturating_add(BYTES_MAX));
+    for field in &mut piece.fields {
+        // After a wrong length, a mask can cover several rows.
+        if field.masks(field.start) && overlap(&range, &(field.start..field.end)) {
+            field.start = field.start.max(range.start);
+            field.end = field.end.min(range.end);
+        }
+    }
     piece.fields.retain(|field| shown.contains(&field.start) && field.end <= range.end);
-    Some(Piece {
-        offset: range.start,
-        length: range.end - range.start,
-        bytes: file.bytes(shown).ok()?.to_vec(),
-        ..piece
-    })
+    let bytes = (piece.offset..).zip(&piece.bytes).filter(|(offset, _)| shown.contains(offset));
+    let bytes = bytes.map(|(_, byte)| *byte).collect();
+    Piece { offset: range.start, length: range.end - range.start, bytes, ..piece }
 }
