@@ -82,11 +82,12 @@ impl Steps {
             let moments = Moment::all(previous, is_in_database);
             let at = moments.iter().rposition(|moment| moment.at_ns < key.at_ns)?;
             let after_ns = key.at_ns - moments[at].at_ns;
-            // The clock runs between two stages, while the user still sees the first.
-            let is_shown = at + 1 < moments.len() || after_ns == 1;
-            // An unnamed stage may belong to a step that is left out.
-            let is_own = stage.map_or(skips == 0, |stage| moments[at].names.contains(stage));
-            (is_shown && is_own).then(|| moments[at].anchor(after_ns, skips))
+            let is_at_stage = match stage {
+                Some(stage) => moments[at].names.contains(stage),
+                // An unnamed fault may follow a step that is left out, or one that was long over.
+                None => skips == 0 && (at + 1 < moments.len() || after_ns == 1),
+            };
+            is_at_stage.then(|| moments[at].anchor(after_ns, skips))
         })
     }
 }

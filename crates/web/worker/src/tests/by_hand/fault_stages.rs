@@ -36,6 +36,18 @@ fn recipient_puts_a_step_back_as_its_sender_would() {
 }
 
 #[test]
+fn fault_keeps_the_last_stage_of_a_step_in_an_edit() {
+    for (preset, moves) in [("ensemble-3", "Write; Campaign n1"), ("etcd", "Write; crash n1")] {
+        let mut tab = Tab::after_moves(preset, moves);
+        let text = tab.text();
+        assert!(text.lines().last().is_some_and(|line| line.trim().starts_with("at ")), "{text}");
+        tab.change(StepChange::LeaveOut(0));
+        tab.change(StepChange::PutBack(0));
+        assert_eq!(tab.text(), text);
+    }
+}
+
+#[test]
 fn stage_survives_a_link_a_text_and_a_reload() {
     let mut sender = Tab::after_moves("etcd", "Write; Write; Cut Written; restart all");
     assert!(sender.text().contains(" at written\n"), "{}", sender.text());
