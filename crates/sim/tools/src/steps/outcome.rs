@@ -111,15 +111,12 @@ pub(super) fn words(result: &StepResult, world: &World) -> Phrase {
     }
 }
 
-/// Describes two different outcomes of one step. If a fault has hit other servers, the words name them.
-pub(super) fn contrast(both: [&StepOutcome; 2], world: &World) -> [Phrase; 2] {
-    let has_other_servers = both[0].servers != both[1].servers;
-    both.map(|outcome| match words(&outcome.result, world) {
-        words if has_other_servers && !outcome.servers.is_empty() => {
-            say!("outcome" => "{words} ({})", names(&outcome.servers))
-        }
-        words => words,
-    })
+/// Adds an outcome's servers to its words, if the same step has hit other servers in another run.
+pub(super) fn contrast(words: Phrase, outcome: &StepOutcome, other: &StepOutcome) -> Phrase {
+    if outcome.servers == other.servers || outcome.servers.is_empty() {
+        return words;
+    }
+    say!("outcome" => "{words} ({})", names(&outcome.servers))
 }
 
 #[expect(

@@ -5,11 +5,11 @@ use std::ops::Range;
 use ordered::Set;
 use phrase::{Phrase, say};
 use sim::scenario::{Action, Context, NODES_MAX, Scenario};
-use sim::view::{Comparison, RunRow, StepOutcome, StepResult, StepsView};
+use sim::view::{Comparison, RunRow, StepOutcome, StepsView};
 
 use super::settings;
 use super::template::{Template, Was};
-use crate::steps::outcome::contrast;
+use crate::steps::outcome::{contrast, words};
 use crate::steps::title::Title;
 use crate::steps::{Commentary, Steps};
 use crate::timeline::Timeline;
@@ -100,10 +100,9 @@ impl Steps {
     fn compared(&self, timeline: &Timeline, commentary: &Commentary, row: RunRow) -> RunRow {
         let change = row.step.and_then(|index| self.change(timeline, commentary, index));
         let Some((was, now)) = change else { return row };
-        // The row of a restart also says what it has replayed.
-        let is_detailed = now.result == StepResult::Serving;
-        let [was, now] = contrast([was, &now], self.furthest(timeline));
-        RunRow { was: Some(was), contrasted: (!is_detailed).then_some(now), ..row }
+        let was_words = words(&was.result, self.furthest(timeline));
+        let contrasted = row.outcome.clone().map(|now_words| contrast(now_words, &now, was));
+        RunRow { was: Some(contrast(was_words, was, &now)), contrasted, ..row }
     }
 
     /// Returns a step's original outcome and its outcome now, if they differ.
