@@ -5,6 +5,7 @@ import { picture } from "./looks.mjs";
 import { press } from "./play.mjs";
 import { visit } from "./session.mjs";
 import { PAUSED_ETCD } from "./starts.mjs";
+import { asks } from "./users-work.mjs";
 
 /** As shortcuts, these keys crash, isolate and restart servers. */
 const TEXT = "crash, isolate, restart";
@@ -84,6 +85,26 @@ async function questionWithoutText(visitor) {
   same(await commands(visitor), 1, "the number of steps");
 }
 
+async function commandAsksBeforeReload(visitor) {
+  const { page } = visitor;
+  await afterWrite(visitor);
+  await visitor.choose("cluster", "Save a copy");
+  await visitor.press("Close");
+  for (const button of ["Edit", "Add a step"]) {
+    await until("no question", async () => !(await asks(page)));
+    await visitor.press(button);
+    await page.keyboard.type("x");
+    await until(`a question after ${button}`, () => asks(page));
+    await page.keyboard.press("Escape");
+    await page.locator(".step-form").waitFor({ state: "detached" });
+    same(await asks(page), true, "a question for the command of a closed form");
+    await visitor.press(button);
+    await shows(page, ".step-warning", "You typed this earlier");
+    await visitor.press("Cancel");
+  }
+  await until("no question after Cancel", async () => !(await asks(page)));
+}
+
 async function restartAsks(visitor) {
   const { page } = visitor;
   await page.locator("#prompt").fill("echo one");
@@ -111,5 +132,6 @@ export const typing = [
   },
   { claim: "typing: settings, the console, the editor and a load get the focus", test: at(PAUSED_ETCD, otherFields) },
   { claim: "typing: a question without a text keeps its answers", test: at(PAUSED_ETCD, questionWithoutText) },
+  { claim: "typing: the browser asks before it drops a step's command", test: at(PAUSED_ETCD, commandAsksBeforeReload) },
   { claim: "typing: an exercise asks before it restarts", test: at("#exercise/member-down", restartAsks) },
 ];

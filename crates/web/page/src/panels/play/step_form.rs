@@ -14,6 +14,7 @@ use web_sys::{Element, HtmlInputElement, HtmlSelectElement};
 use yew::prelude::*;
 
 use crate::actions::language::use_language;
+use crate::actions::presence::use_question_before_unload;
 use crate::actions::{Actions, browser, use_actions, use_engine};
 use crate::model::page::PageEvent;
 use crate::panels::field::Field;
@@ -56,10 +57,21 @@ pub(super) fn send(actions: &Actions, branch: BranchId, act: StepsAct) {
 }
 
 /// The commands that were typed into forms without *Done* or *Cancel*. A form opens with them again.
-#[derive(Clone, Default, PartialEq)]
-pub(super) struct Drafts(Rc<RefCell<Vec<Draft>>>);
+#[derive(Clone, PartialEq)]
+pub(super) struct Drafts {
+    all: Rc<RefCell<Vec<Draft>>>,
+    has_text: UseStateSetter<bool>,
+}
 
 type Draft = (StepsForm, Vec<String>);
+
+/// No store has a draft, so the browser asks before it leaves one.
+#[hook]
+pub(super) fn use_drafts() -> Drafts {
+    let has_text = use_state_eq(|| false);
+    use_question_before_unload(*has_text);
+    Drafts { all: use_mut_ref(Vec::new), has_text: has_text.setter() }
+}
 
 /// A step keeps its draft when it moves to another stage.
 fn is_same(one: &StepsForm, other: &StepsForm) -> bool {
@@ -73,11 +85,11 @@ fn is_same(one: &StepsForm, other: &StepsForm) -> bool {
 
 impl Drafts {
     fn of(&self, form: &StepsForm) -> Option<Vec<String>> {
-        self.0.borrow().iter().find(|(own, _)| is_same(own, form)).map(|(_, texts)| texts.clone())
+        self.all.borrow().iter().find(|(own, _)| is_same(own, form)).map(|(_, texts)| texts.clone())
     }
 
     fn set(&self, form: &StepsForm, texts: Vec<String>) {
-        let mut all = self.0.borrow_mut();
+        let mut all = self.all.borrow_mut();
         all.retain(|(own, _)| !is_same(own, form));
         if matches!(
             typed_change(form, texts.clone()),
@@ -85,6 +97,9 @@ impl Drafts {
         ) {
             all.push((form.clone(), texts));
         }
+        let has_text = all.iter().flat_map(|(_, texts)| texts).any(|text| !text.is_empty());
+        drop(all);
+        self.has_text.set(has_text);
     }
 }
 

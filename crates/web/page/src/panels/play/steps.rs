@@ -7,7 +7,7 @@ use web_protocol::{Command, Move, StepsAct};
 use web_sys::HtmlElement;
 use yew::prelude::*;
 
-use super::step_form::{Drafts, editing};
+use super::step_form::{Drafts, editing, use_drafts};
 use super::step_row::{Open, Row};
 use crate::actions::table::{Action, Possible};
 use crate::actions::{Actions, use_actions, use_engine};
@@ -43,7 +43,7 @@ impl Props {
 #[component]
 pub(crate) fn StepList(&Props { ref steps, is_shared, is_folded, possible }: &Props) -> Html {
     let (actions, list) = (use_actions(), use_node_ref());
-    let drafts = use_state(Drafts::default);
+    let drafts = use_drafts();
     let is_raft = use_engine().facts.consensus == Consensus::Raft;
     let StepsView { count, current, rows, form, branch, .. } = &**steps;
     use_kept_focus(&list, Some(".step-fields :is(select, input), .edit, .add-note:last-child"));
