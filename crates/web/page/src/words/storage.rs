@@ -136,7 +136,7 @@ fn recovered(recovery: &Recovery) -> String {
     let damaged = recovery.damaged.iter().map(|damage| said!("Damaged: {damage}."));
     if recovery.reopening == Reopening::Replayed {
         let said = said!(
-            "This run has later steps, so it is paused where you left it. No server has lost power."
+            "This run has later steps, so it is paused where you left it. Reopening it did not cut the power."
         );
         return sentences(&[said].into_iter().chain(damaged).collect::<Vec<_>>());
     }
