@@ -32,12 +32,17 @@ def stand_in(quorarium, *variables):
     return running("etcd", ["env", *variables, Path(quorarium).resolve(), "etcd", "--unsafe-no-fsync"], "")
 
 
+def on_disk(*command):
+    """An etcd server with its default flags, whose fsyncs wait for the host's disk."""
+    return running("etcd", command, "", "/var/tmp")
+
+
 @contextlib.contextmanager
-def running(engine, command, settings):
+def running(engine, command, settings, parent="/dev/shm"):
     address = ("127.0.0.1", PORTS[engine])
     # Fails if the port is taken: the suites delete every key that they find.
     socket.create_server(address).close()
-    with tempfile.TemporaryDirectory(dir="/dev/shm") as folder:
+    with tempfile.TemporaryDirectory(dir=parent) as folder:
         Path(folder, "settings").write_text(settings)
         quiet = dict.fromkeys(["stdin", "stdout", "stderr"], subprocess.DEVNULL)
         with subprocess.Popen(command, cwd=folder, **quiet) as server:

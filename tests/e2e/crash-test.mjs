@@ -135,18 +135,27 @@ async function threeServers(visitor, context) {
   same(await cells(other.page), await cells(page), "the grid of an unsaved run after a recovery");
 }
 
-async function recordingStaysOutOfAddress(visitor) {
+const RECORDINGS = {
+  etcd: "cluster etcd nodes=1\n1s client 1 on n1 put password hunter2\n",
+  ZooKeeper: "cluster zookeeper nodes=1\n1s client 1 on n1 create /password hunter2\n",
+};
+
+async function recordingStaysOutOfAddress(visitor, recording, isSaved) {
   const { page } = visitor;
   const addresses = new Set();
-  const buffer = Buffer.from("cluster etcd nodes=1\n1s client 1 on n1 put password hunter2\n");
+  const buffer = Buffer.from(recording);
   await chooseDirectory(page);
   await page.locator(".choice input").first().setInputFiles({ name: "run.scn", mimeType: "text/plain", buffer });
   await page.getByText("External clients").click();
   await page.locator(".node.leader").waitFor();
+  if (isSaved) {
+    await visitor.choose("cluster", "Save a copy");
+    await visitor.press("Close");
+  }
   page.on("framenavigated", (frame) => addresses.add(new URL(frame.url()).hash));
   await testWrite(visitor);
   const grid = await cells(page);
-  const recovery = page.locator(".play-stages li", { hasText: "Replay WAL" });
+  const recovery = page.locator(".play-stages li", { hasText: /Replay / });
   await click(page, "Watch this recovery");
   await recovery.waitFor();
   await click(page, "Back to the crash test");
@@ -156,7 +165,11 @@ async function recordingStaysOutOfAddress(visitor) {
   await recovery.waitFor();
   await page.reload();
   await recovery.waitFor();
-  same([...addresses], ["#workbench/recording"], "the addresses");
+  // A saved cluster has no fragment.
+  same([...addresses], ["#workbench/recording", ...(isSaved ? [""] : [])], "the addresses");
+  const copy = await Visitor.arrive(page.context(), page.url());
+  await copy.page.locator(".node").first().waitFor();
+  same(await copy.page.locator(".play-stages li", { hasText: /^Replay / }).count(), 0, "recoveries in a copied address");
 }
 
 async function lesson(visitor) {
@@ -191,10 +204,13 @@ export const crashTest = [
     claim: "crash test: Close keeps the key and the value that the user has typed",
     test: ({ address }) => visit({ address: `${address}#workbench` }, closeKeepsTypedText),
   },
-  {
-    claim: "crash test: the address bar gets no link with the requests of real clients",
-    test: ({ address }) => visit({ address: `${address}#workbench` }, recordingStaysOutOfAddress),
-  },
+  ...Object.entries(RECORDINGS).flatMap(([engine, recording]) =>
+    [false, true].map((isSaved) => ({
+      claim: `crash test: the address bar gets no link of ${isSaved ? "a saved" : "an unsaved"} ${engine} recording`,
+      test: ({ address }) =>
+        visit({ address: `${address}#workbench` }, (it) => recordingStaysOutOfAddress(it, recording, isSaved)),
+    })),
+  ),
   {
     claim: "crash test: on a phone, the grid opens in view",
     test: ({ address }) => visit({ address: `${address}#workbench` }, opensInViewOnPhone, { viewport: SCREENS.phone }),

@@ -88,8 +88,6 @@ async function questionWithoutText(visitor) {
 async function commandAsksBeforeReload(visitor) {
   const { page } = visitor;
   await afterWrite(visitor);
-  await visitor.choose("cluster", "Save a copy");
-  await visitor.press("Close");
   for (const button of ["Edit", "Add a step"]) {
     await until("no question", async () => !(await asks(page)));
     await visitor.press(button);

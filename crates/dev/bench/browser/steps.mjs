@@ -3,8 +3,9 @@
 // Each line compares two cases, whose rounds alternate. With another build, it also compares how fast a link opens,
 // and that build makes the plain replay.
 
-import { SCREEN, Visitor, launchBrowser, moment, serve } from "../../../../tests/e2e/harness.mjs";
+import { SCREEN, Visitor, launchBrowser, moment, serve, until } from "../../../../tests/e2e/harness.mjs";
 import { fromTopBar } from "../../../../tests/e2e/looks.mjs";
+import { asks } from "../../../../tests/e2e/users-work.mjs";
 
 const ROUNDS = 5;
 const CLUSTER = "cluster etcd nodes=3 seed=42 tick=50ms latency=6ms..18ms sync=2ms..8ms";
@@ -46,10 +47,10 @@ async function inPage(site, work) {
   return work(visitor).finally(() => context.close());
 }
 
-const linkTo = (steps) =>
+const linkTo = (steps, later = 0) =>
   inPage(site, async (visitor) => {
-    await visitor.call("load", scenario(steps));
-    const { event } = (await visitor.call("steps")).findLast(({ outcome }) => outcome);
+    await visitor.call("load", scenario(steps + later));
+    const { event } = (await visitor.call("steps")).findLast(({ text }) => text.startsWith("Restart"));
     await visitor.call("seek", event);
     return { event, link: await visitor.call("link") };
   });
@@ -72,6 +73,19 @@ async function edit(visitor, link) {
   await visitor.press("From the start");
   await visitor.says("pet=cat");
   return visitor.page.evaluate(timeUntil, { click: "Leave out", selector: ".edit-summary", text: "changed" });
+}
+
+/** Returns the milliseconds from the start of a reload until a link's run, or its saved copy, is at its moment again. */
+async function reload(visitor, hash, isSaved) {
+  await read(visitor, hash);
+  await visitor.whatIf();
+  if (isSaved) {
+    await visitor.choose("cluster", "Save a copy");
+    await until("the saved copy", async () => !(await asks(visitor.page)));
+  }
+  await visitor.page.reload({ waitUntil: "commit" });
+  const shownAt = () => document.querySelector(".play-stages > ol")?.textContent.includes("Replay WAL") && performance.now();
+  return (await visitor.page.waitForFunction(shownAt)).jsonValue();
 }
 
 /** Returns the milliseconds in which a scenario that is open runs to an event. */
@@ -128,6 +142,9 @@ for (const steps of [20, 1_000]) {
   await compare(`${steps} steps, the reader / the workbench`, [site, reading], [site, opening]);
   const plain = [other ?? site, (visitor) => replay(visitor, steps, event)];
   await compare(`${steps} steps, an edit / a plain replay`, [site, (visitor) => edit(visitor, link)], plain);
+  const { link: unfinished } = await linkTo(steps, 2);
+  const reloads = [true, false].map((isSaved) => [site, (visitor) => reload(visitor, unfinished, isSaved)]);
+  await compare(`${steps} steps, a reload of a saved run / of its link`, ...reloads);
 }
 await compare("a saved picture, 1,000 steps / 20", ...saving);
 await compare("a frame, 10,000 steps / 20", ...[10_000, 20].map((steps) => [site, (visitor) => frame(visitor, steps)]));

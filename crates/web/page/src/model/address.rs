@@ -87,7 +87,8 @@ impl Address {
         match path.split_once('/').unwrap_or((path, "")) {
             ("", "") => Address::Bare,
             ("welcome", "") => Address::Welcome,
-            ("workbench", "" | "recording") => Address::Workbench,
+            ("workbench", "") => Address::Workbench,
+            _ if HIDDEN_LINK.strip_prefix('#') == Some(path) => Address::Workbench,
             ("directory", place) if place.split('/').take(1).all(is_name) => {
                 Address::Directory(Place::parse(place))
             }
