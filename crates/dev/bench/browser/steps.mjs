@@ -3,9 +3,8 @@
 // Each line compares two cases, whose rounds alternate. With another build, it also compares how fast a link opens,
 // and that build makes the plain replay.
 
-import { SCREEN, Visitor, launchBrowser, moment, serve, until } from "../../../../tests/e2e/harness.mjs";
+import { SCREEN, Visitor, launchBrowser, moment, serve } from "../../../../tests/e2e/harness.mjs";
 import { fromTopBar } from "../../../../tests/e2e/looks.mjs";
-import { asks } from "../../../../tests/e2e/users-work.mjs";
 
 const ROUNDS = 5;
 const CLUSTER = "cluster etcd nodes=3 seed=42 tick=50ms latency=6ms..18ms sync=2ms..8ms";
@@ -78,14 +77,16 @@ async function edit(visitor, link) {
 /** Returns the milliseconds from the start of a reload until a link's run, or its saved copy, is at its moment again. */
 async function reload(visitor, hash, isSaved) {
   await read(visitor, hash);
-  await visitor.whatIf();
   if (isSaved) {
+    await visitor.whatIf();
     await visitor.choose("cluster", "Save a copy");
-    await until("the saved copy", async () => !(await asks(visitor.page)));
+    await visitor.page.waitForURL((url) => !url.hash);
+    await visitor.call("flushed");
   }
   await visitor.page.reload({ waitUntil: "commit" });
-  const shownAt = () => document.querySelector(".play-stages > ol")?.textContent.includes("Replay WAL") && performance.now();
-  return (await visitor.page.waitForFunction(shownAt)).jsonValue();
+  const shownAt = ([selector, text]) => document.querySelector(selector)?.textContent.match(text) && performance.now();
+  const sign = isSaved ? [".play-stages > ol", "Replay WAL"] : [".of-run .at-step", "Restart"];
+  return (await visitor.page.waitForFunction(shownAt, sign)).jsonValue();
 }
 
 /** Returns the milliseconds in which a scenario that is open runs to an event. */
