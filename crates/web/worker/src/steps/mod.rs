@@ -328,10 +328,13 @@ impl StepList {
     }
 
     /// Returns the stage that a fault would follow, unless the step is over. It is the last of the displayed nanosecond.
+    ///
+    /// *Prerequisite* only explains a task's plan, and an edit replays the commands without that plan.
     pub(crate) fn stage_in_progress(&self, player: &Player) -> Option<StageName> {
         let (_, shown) = self.shown_stage(player)?;
         let preview = self.preview(player).filter(|it| player.clock() <= Time(it.end.1))?;
-        preview.stages.iter().rfind(|stage| stage.at_ns == shown.at_ns).map(|it| it.view.name)
+        let now = preview.stages.iter().filter(|stage| stage.at_ns == shown.at_ns);
+        now.map(|stage| stage.view.name).rfind(|name| *name != StageName::Prerequisite)
     }
 
     /// Returns the open step, and the displayed stage's [place](Stage::place), for a link.

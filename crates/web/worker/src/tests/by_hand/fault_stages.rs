@@ -48,6 +48,31 @@ fn fault_keeps_the_last_stage_of_a_step_in_an_edit() {
 }
 
 #[test]
+fn edit_keeps_the_stage_of_a_fault_at_any_stage_of_a_task() {
+    let tasks = [
+        "CompactLog n1",
+        "Write",
+        "Snapshot n1",
+        "Campaign n1",
+        "AddServer",
+        "RestartAll",
+        "WriteMany",
+    ];
+    for preset in &PRESETS[..reference::by_tier(1, PRESETS.len())] {
+        for task in &tasks[..reference::by_tier(1, tasks.len())] {
+            for stage in 0..reference::by_tier(2, 8) {
+                let moves = format!("Write; Snapshot n1; {task}; Stage {stage}; crash n1");
+                let mut tab = Tab::after_moves(preset, &moves);
+                let text = tab.text();
+                tab.change(StepChange::LeaveOut(0));
+                tab.change(StepChange::PutBack(0));
+                assert_eq!(tab.text(), text, "{preset}: {moves}");
+            }
+        }
+    }
+}
+
+#[test]
 fn stage_survives_a_link_a_text_and_a_reload() {
     let mut sender = Tab::after_moves("etcd", "Write; Write; Cut Written; restart all");
     assert!(sender.text().contains(" at written\n"), "{}", sender.text());
