@@ -4,7 +4,7 @@
 //! the lines and responses up to that point, and a new branch starts with them. A response is stored as soon as it is
 //! known, but the UI sees it only when its reply is sent.
 //!
-//! The journal also has each branch's [groups](Group), which say which lines came from one button, and its
+//! The journal also has each branch's [groups](Groups), which say which lines came from one button, and its
 //! [`Commentary`]. It also has the [`Edit`] of the current branch whose replay has not ended.
 
 mod stored;
