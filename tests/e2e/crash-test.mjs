@@ -168,8 +168,10 @@ async function recordingStaysOutOfAddress(visitor, recording, isSaved) {
   // A saved cluster has no fragment.
   same([...addresses], ["#workbench/recording", ...(isSaved ? [""] : [])], "the addresses");
   const copy = await Visitor.arrive(page.context(), page.url());
-  await copy.page.locator(".node").first().waitFor();
-  same(await copy.page.locator(".play-stages li", { hasText: /^Replay / }).count(), 0, "recoveries in a copied address");
+  await copy.page.locator("[data-layout=workbench] .node").first().waitFor();
+  // A saved cluster recovers from its reload, so only the crash of the test tells the two runs apart.
+  const hasCrash = async (tab) => (await tab.call("steps")).some(({ text }) => text.startsWith("Crash"));
+  same([await hasCrash(visitor), await hasCrash(copy)], [true, false], "the crash, here and at a copy of the address");
 }
 
 async function lesson(visitor) {
