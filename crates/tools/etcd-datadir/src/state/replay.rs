@@ -501,9 +501,19 @@ mod tests {
         InternalRaftRequest { delete_range: Some(delete), ..Default::default() }
     }
 
+    /// Replays a log by the rules of a release, and again with only that release's database as the witness.
+    fn assert_revision(log: &[raft::Entry], release: &str, revision: i64) {
+        let empty = || Store::restore(FileBackend::default(), Rules::CURRENT).unwrap();
+        let booting = Booting::of(release.parse().unwrap(), true);
+        let state = State::booted(empty(), log, booting).unwrap();
+        assert_eq!(state.store().revision(), revision, "{release}");
+        let witness = |key: &[u8]| state.store().backend().get(Bucket::Key, key);
+        let again = State::witnessed(empty(), log.iter().cloned(), &witness).unwrap();
+        assert_eq!(again.store().revision(), revision, "the database of {release}");
+    }
+
     #[test]
     fn delete_without_permission_during_an_alarm_follows_the_release_or_the_database() {
-        let empty = || Store::restore(FileBackend::default(), Rules::CURRENT).unwrap();
         for request in [delete_secret(), {
             let delete = delete_secret().delete_range.map(Request::RequestDeleteRange);
             let success = vec![RequestOp { request: delete }];
@@ -512,12 +522,7 @@ mod tests {
         }] {
             let log = during_alarm("3.5.0", request);
             for (release, revision) in [("3.5.35", 3), ("3.5.36", 2), ("3.6.0", 2)] {
-                let booting = Booting::of(release.parse().unwrap(), true);
-                let state = State::booted(empty(), &log, booting).unwrap();
-                assert_eq!(state.store().revision(), revision, "{release}");
-                let witness = |key: &[u8]| state.store().backend().get(Bucket::Key, key);
-                let again = State::witnessed(empty(), log.iter().cloned(), &witness).unwrap();
-                assert_eq!(again.store().revision(), revision, "the database of {release}");
+                assert_revision(&log, release, revision);
             }
         }
     }
@@ -563,14 +568,8 @@ mod tests {
     fn nested_put_during_nospace_follows_the_release_or_the_database() {
         let nested = in_txn(in_txn(put("", "a")));
         let log = entries(vec![raise(rpc::AlarmType::Nospace), nested]);
-        let empty = || Store::restore(FileBackend::default(), Rules::CURRENT).unwrap();
         for (release, revision) in [("3.6.13", 2), ("3.6.14", 1)] {
-            let booting = Booting::of(release.parse().unwrap(), true);
-            let state = State::booted(empty(), &log, booting).unwrap();
-            assert_eq!(state.store().revision(), revision, "{release}");
-            let witness = |key: &[u8]| state.store().backend().get(Bucket::Key, key);
-            let again = State::witnessed(empty(), log.iter().cloned(), &witness).unwrap();
-            assert_eq!(again.store().revision(), revision, "the database of {release}");
+            assert_revision(&log, release, revision);
         }
     }
 }
