@@ -16,7 +16,7 @@ const NAMES_MAX: usize = 2;
 /// A line's outcome in the world that has run furthest.
 pub(super) struct Found {
     pub(super) outcome: StepOutcome,
-    /// When a watch last had a message. Other outcomes do not depend on how long the run goes on, once they have ended.
+    /// When a watch last had a message, or a start came to serve. A shorter run has another outcome.
     pub(super) changed_ns: u64,
 }
 

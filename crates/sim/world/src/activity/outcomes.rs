@@ -22,7 +22,7 @@ pub struct LineOutcome {
     pub outcome: StepOutcome,
     /// What the line has started.
     pub started: Option<Started>,
-    /// When the watch that the line has set in a session last had an event.
+    /// When its servers came to serve, or the watch that it has set in a session last had an event.
     pub changed_ns: u64,
     /// The longest replay among the servers that the line has started, once all of them serve. It is not part of the
     /// outcome: nearly every edit of a run changes it, which would hide the differences that a client sees.
@@ -87,8 +87,12 @@ impl Outcomes {
         &mut Arc::make_mut(&mut self.lines[line]).outcome
     }
 
-    pub(crate) fn note_replay(&mut self, line: usize, replayed: Option<(Node, Replayed)>) {
-        Arc::make_mut(&mut self.lines[line]).replayed = replayed;
+    /// Notes that all servers that a line has started now serve.
+    pub(crate) fn serve(&mut self, line: usize, replayed: Option<(Node, Replayed)>, now_ns: u64) {
+        let line = Arc::make_mut(&mut self.lines[line]);
+        line.outcome.result = StepResult::Serving;
+        line.replayed = replayed;
+        line.changed_ns = now_ns;
     }
 
     /// Returns the line that runs in this event, if there is one.

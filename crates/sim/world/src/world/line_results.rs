@@ -212,10 +212,10 @@ impl World {
             return;
         };
         let replayed = self.outcomes().and_then(|it| self.longest_replay(&it.starting[at].1));
+        let now_ns = self.now_ns();
         if let Some(outcomes) = self.outcomes_mut() {
             let (line, _) = outcomes.starting.remove(at);
-            outcomes.of_line(line).result = StepResult::Serving;
-            outcomes.note_replay(line, replayed);
+            outcomes.serve(line, replayed, now_ns);
         }
         self.follow_starts();
     }

@@ -102,6 +102,32 @@ fn edited_step_has_the_same_outcome_in_its_link() {
 }
 
 #[test]
+fn restart_of_another_server_names_both_servers() {
+    let lines = "5s crash n1\n6s crash n2\n7s restart n1";
+    for (engine, now) in [("etcd", "serving; n2 replayed"), ("zookeeper", "serving")] {
+        let mut tab = Tab::of_text(&format!("cluster {engine} nodes=5 seed=1\n{lines}\n"));
+        tab.change(StepChange::Commands(2, vec!["restart n2".into()]));
+        let differences = tab.differences();
+        assert!(differences[0].contains(&format!("serving (n1) → {now}")), "{differences:?}");
+        assert!(differences[0].ends_with("(n2)"), "{differences:?}");
+    }
+}
+
+#[test]
+fn late_outcome_is_no_difference_from_the_original() {
+    // An edit plays the last step to its end, which here is later than the end of the original.
+    for text in [
+        "cluster zookeeper nodes=3 seed=1\n1s get /\n5s crash n1\n6s crash n2\n7s restart n1",
+        "cluster etcd nodes=1 seed=1\n1s get a\n2s disk slow n1 8s\n3s on n1 snapshot take",
+    ] {
+        let mut tab = Tab::of_text(text);
+        tab.change(StepChange::LeaveOut(0));
+        tab.change(StepChange::PutBack(0));
+        assert_eq!(tab.differences(), [""; 0], "{text}");
+    }
+}
+
+#[test]
 fn fault_keeps_its_stage_when_the_stage_moves() {
     for preset in PRESETS {
         let mut tab = Tab::after_moves(preset, CRASH_IN_WRITE);
