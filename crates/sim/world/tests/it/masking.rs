@@ -97,8 +97,24 @@ fn damaged_secret_is_masked_in_its_row_and_in_its_page() {
                 for pick in [revision, PagePick::Id(row.offset / 4_096)] {
                     let piece = open(&damaged, pick, true);
                     assert!(!has(&piece, "qzq"), "{repeats}: {pick:?}, bit {bit} at {offset}");
+                    assert!(piece.is_masked(), "{repeats}: {pick:?}, bit {bit} at {offset}");
                 }
             }
         }
+    }
+}
+
+#[test]
+fn one_viewer_masks_and_reveals_an_unchanged_page() {
+    let mut world = world(&format!("cluster etcd nodes=1\n1s put /registry/secrets/a/b {SECRET}"));
+    world.begin_timeline();
+    run_for(&mut world, 3);
+    let mut viewer = Viewer::new();
+    let opened = Some(Opened::Database(Some(PagePick::Revision(2, 0))));
+    let query = Query { node: Some(Node(1)), has_storage: true, opened, ..Query::default() };
+    for masks_secrets in [true, false, true] {
+        let view = viewer.view(&world, &Query { masks_secrets, ..query });
+        let piece = opened_page(view.storage.unwrap().state).expect("the page opens");
+        assert_eq!(has(&piece, "qzq"), !masks_secrets);
     }
 }

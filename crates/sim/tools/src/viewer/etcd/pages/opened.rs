@@ -32,24 +32,26 @@ pub(super) fn page(
     }
     let PagePick::Id(id) = pick else { return None };
     let range = range(file, id, 1)?;
+    let bytes = file.bytes(range.clone()).ok()?;
     let piece = if id < 2 {
-        page_piece(&file.bytes(range.clone()).ok()?, range.start, None)
+        page_piece(&bytes, range.start, None)
     } else {
         let summary = if trees.into_iter().flatten().all(|tree| tree.is_free(id)) {
             say!("No tree reaches this page. It keeps its old bytes until a commit reuses it.")
         } else {
             say!("This page belongs to the list of free pages, or may be below a damaged page.")
         };
-        Piece { summary, ..Piece::default() }
+        Piece { summary, offset: range.start, length: range.end - range.start, ..Piece::default() }
     };
-    let piece = part(with_bytes(piece, file, &range, masks_secrets)?, range);
+    let piece = part(with_bytes(piece, &bytes, masks_secrets), range);
     Some(OpenedPage { id, rows: Vec::new(), piece, flipped: Vec::new() })
 }
 
 fn in_tree(pick: PagePick, tree: &Tree, page: &Reached, masks_secrets: bool) -> Option<OpenedPage> {
     let whole = range(&tree.file, page.id, page.pages)?;
-    let piece = page_piece(&tree.file.bytes(whole.clone()).ok()?, whole.start, Some(&page.bucket));
-    let mut piece = with_bytes(piece, &tree.file, &whole, masks_secrets)?;
+    let bytes = tree.file.bytes(whole.clone()).ok()?;
+    let piece = page_piece(&bytes, whole.start, Some(&page.bucket));
+    let mut piece = with_bytes(piece, &bytes, masks_secrets);
     piece.damage = page.kind.as_ref().err().map(|problem| problem.fault.say());
     let pairs = tree.contents(page).unwrap_or_default().pairs;
     let picked = pairs
@@ -71,14 +73,12 @@ fn range(file: &File, id: u64, pages: u64) -> Option<Range<u64>> {
     Some(id.checked_mul(page_bytes)?..id.checked_add(pages)?.checked_mul(page_bytes)?)
 }
 
-fn with_bytes(piece: Piece, file: &File, range: &Range<u64>, masks_secrets: bool) -> Option<Piece> {
-    let bytes = file.bytes(range.clone()).ok()?;
-    let length = range.end - range.start;
-    let mut piece = Piece { offset: range.start, length, bytes: bytes.to_vec(), ..piece };
+fn with_bytes(mut piece: Piece, bytes: &[u8], masks_secrets: bool) -> Piece {
+    piece.bytes = bytes.to_vec();
     if masks_secrets {
-        mask_page(&mut piece, &bytes);
+        mask_page(&mut piece, bytes);
     }
-    Some(piece)
+    piece
 }
 
 /// Narrows a piece to a range within it.
