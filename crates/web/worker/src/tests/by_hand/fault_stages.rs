@@ -48,6 +48,15 @@ fn fault_keeps_the_last_stage_of_a_step_in_an_edit() {
 }
 
 #[test]
+fn fault_at_a_prerequisite_is_put_back_with_the_same_text() {
+    let mut tab = Tab::after_moves("etcd", "Snapshot n2; CompactLog n1; FlipBit n3");
+    let text = tab.text();
+    tab.change(StepChange::LeaveOut(0));
+    tab.change(StepChange::PutBack(0));
+    assert_eq!(tab.text(), text);
+}
+
+#[test]
 fn edit_keeps_the_stage_of_a_fault_at_any_stage_of_a_task() {
     let tasks = [
         "CompactLog n1",
@@ -60,6 +69,7 @@ fn edit_keeps_the_stage_of_a_fault_at_any_stage_of_a_task() {
     ];
     for preset in &PRESETS[..reference::by_tier(1, PRESETS.len())] {
         for task in &tasks[..reference::by_tier(1, tasks.len())] {
+            let mut stored = 0;
             for stage in 0..reference::by_tier(2, 8) {
                 let moves = format!("Write; Snapshot n1; {task}; Stage {stage}; crash n1");
                 let mut tab = Tab::after_moves(preset, &moves);
@@ -67,7 +77,9 @@ fn edit_keeps_the_stage_of_a_fault_at_any_stage_of_a_task() {
                 tab.change(StepChange::LeaveOut(0));
                 tab.change(StepChange::PutBack(0));
                 assert_eq!(tab.text(), text, "{preset}: {moves}");
+                stored += text.matches("  at ").count();
             }
+            assert!(stored > 0, "{preset}: no fault after {task} has a stage");
         }
     }
 }
