@@ -12,7 +12,7 @@ pub(crate) enum Failure {
     Read { path: PathBuf, error: std::io::Error },
     /// An archive is damaged, unsafe or too large.
     #[error(transparent)]
-    Archive(#[from] files::archive::ArchiveError),
+    Archive(#[from] archive::ArchiveError),
     /// The input is not a data directory.
     #[error("{source_name}: {error}")]
     NoDataDir {

@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use etcd_datadir::Version;
-use etcd_datadir::masking::may_be_secret;
+use etcd_fields::masking::may_be_secret;
 use files::report::excerpt;
 use kubernetes::decode::DecodeError;
 use kubernetes::store::{Step, Steps};

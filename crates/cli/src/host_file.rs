@@ -4,8 +4,8 @@ use std::fs::File;
 use std::io::{Read as _, Seek as _, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};
 
+use archive::PACKED_HEAD_BYTES;
 use bolt::{PageSource, PageStore, Paged};
-use files::archive::PACKED_HEAD_BYTES;
 use phrase::Phrase;
 
 use crate::failure::Failure;

@@ -71,6 +71,7 @@ use crate::failure::Failure;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
+    sim_repair::install();
     if let Some(flags) = stand_in::flags_if_named_etcd() {
         return stand_in::run(&flags);
     }

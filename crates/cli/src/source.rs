@@ -1,7 +1,7 @@
 //! Opens the etcd or ZooKeeper data directory at PATH, without writing to it.
 //!
 //! PATH is a directory, an archive that contains a data directory at any depth, a single file, or `-` for an archive on
-//! standard input. Archives are read with the limits of `files::archive`. Other files are read in place, databases page
+//! standard input. Archives are read with the limits of `archive`. Other files are read in place, databases page
 //! by page. Files that no server needs are not read.
 //!
 //! If a directory contains exactly one backup, compressed or not, that backup is opened. If it contains several, the
@@ -15,8 +15,9 @@ use std::fs::{self, File};
 use std::io::{self, BufReader};
 use std::path::{Path, PathBuf};
 
+use archive::{Collector, Limits};
 use etcd_datadir::{DataDirError, DataFile, History, Kind, Uncommitted};
-use files::archive::{Collector, FILES_MAX, Limits};
+use files::FILES_MAX;
 use zookeeper::FileKind;
 use zookeeper_datadir::DataDirError::NotFound;
 
@@ -160,7 +161,7 @@ impl Source {
             return found;
         };
         let is_archive =
-            |file: &&DataFile| files::archive::is_packed(file) && !etcd_datadir::is_backup(file);
+            |file: &&DataFile| archive::is_packed(file) && !etcd_datadir::is_backup(file);
         let archives: Vec<&DataFile> = files.iter().filter(is_archive).collect();
         match archives.as_slice() {
             [] => found,
@@ -168,7 +169,7 @@ impl Source {
                 let within = format!("{source_name}/{}", only.path);
                 let others =
                     files.iter().map(|file| file.path.clone()).filter(|path| *path != only.path);
-                Ok(Source::among(files::archive::unpack(only)?, within)?.beside(others.collect()))
+                Ok(Source::among(archive::unpack(only)?, within)?.beside(others.collect()))
             }
             several => {
                 let paths = several.iter().map(|file| file.path.clone()).collect();
@@ -306,7 +307,7 @@ impl Sources {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         // A compressed ZooKeeper snapshot must not be mistaken for an archive.
         let is_snapshot = FileKind::Snapshot.zxid(&name).is_some();
-        let is_archive = !is_snapshot && files::archive::is_archive(&mut file).map_err(read)?;
+        let is_archive = !is_snapshot && archive::is_archive(&mut file).map_err(read)?;
         if is_archive || !etcd_datadir::may_be_database(&name) {
             self.collector.file(BufReader::new(file), &name)?;
         } else {
@@ -356,7 +357,7 @@ impl Sources {
 
     fn is_read_whole(&self, name: &str) -> bool {
         let is_in_pieces = self.log == LogIn::Pieces && name.rsplit('.').next() == Some("wal");
-        files::archive::is_read_whole(name) && !is_in_pieces
+        archive::is_read_whole(name) && !is_in_pieces
     }
 
     /// Adds one directory entry.
@@ -383,10 +384,7 @@ fn is_needed(name: &str) -> bool {
     let is_folder = matches!(last, "member" | "wal" | "snap" | "version-2");
     let of_zookeeper =
         [FileKind::Log, FileKind::Snapshot].iter().any(|kind| kind.zxid(last).is_some());
-    is_folder
-        || of_zookeeper
-        || etcd_datadir::is_database(name)
-        || files::archive::is_read_whole(name)
+    is_folder || of_zookeeper || etcd_datadir::is_database(name) || archive::is_read_whole(name)
 }
 
 /// Warns about log entries that are ignored because the member cannot tell whether they are committed.

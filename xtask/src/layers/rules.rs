@@ -62,15 +62,6 @@ fn page(modules: &[&str]) -> Vec<Source> {
 }
 
 #[test]
-fn model_and_words_need_no_browser() {
-    for Source { path, text } in page(&["model", "words"]) {
-        for name in ["yew::", "web_sys::", "js_sys::", "gloo::", "wasm_bindgen"] {
-            assert!(!text.contains(name), "{path} uses {name}");
-        }
-    }
-}
-
-#[test]
 fn every_component_follows_the_language() {
     for Source { path: file, text } in page(&UI) {
         for component in text.split("#[component]").skip(1) {

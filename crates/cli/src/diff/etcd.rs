@@ -4,8 +4,8 @@ use std::path::Path;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use etcd_datadir::masking::{masked_name, may_be_secret};
 use etcd_datadir::{DataDir, History, KeyDifference, LiveKey, LiveKeys, Version};
+use etcd_fields::masking::{masked_name, may_be_secret};
 use files::report::excerpt;
 use kubernetes::decode::DecodeError;
 use kubernetes::{Change, HIDDEN, Keyring, Object, changes};

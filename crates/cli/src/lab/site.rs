@@ -48,7 +48,7 @@ impl Site {
     }
 
     fn unpack(name: &str, bytes: &[u8]) -> Result<Site, Failure> {
-        let files = files::archive::read(name, bytes)?;
+        let files = archive::read(name, bytes)?;
         let paths = files.iter().map(|file| file.path.as_str());
         let folders = paths.filter_map(|path| path.strip_suffix(INDEX));
         let Some(folder) = folders.min_by_key(|folder| folder.len()).map(str::to_owned) else {

@@ -483,7 +483,7 @@ fn what_no_server_reads_stops_no_command() {
     let before = json(&hash());
     // Add a server log that exceeds the read limit, a dangling link and a link cycle.
     let log = fs::File::create(source.join("etcd.log")).unwrap();
-    log.set_len(files::archive::TOTAL_BYTES_MAX + 1).unwrap();
+    log.set_len(archive::TOTAL_BYTES_MAX + 1).unwrap();
     symlink("/nowhere", source.join("old")).unwrap();
     symlink(&source, source.join("member/snap/around")).unwrap();
     let after = hash();

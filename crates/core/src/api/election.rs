@@ -54,14 +54,20 @@ mod tests {
 
     /// The etcd server uses this type, so every fingerprint depends on its numbers.
     #[test]
-    fn numbers_are_those_of_rand_chacha() {
-        for seed in [0, 1, u64::MAX] {
-            let mut ours = ElectionTimeouts::new(seed);
-            let mut released = rand_chacha::ChaCha8Rng::seed_from_u64(seed);
+    fn numbers_are_those_of_the_releases() {
+        for (seed, released) in [
+            (0, 0xa657_8bd5_eab2_93e2),
+            (1, 0x0a98_1c5b_d441_02b9),
+            (u64::MAX, 0xedab_67d0_11fe_aa78),
+        ] {
+            let mut timeouts = ElectionTimeouts::new(seed);
+            let mut digest = 0_u64;
             for _ in 0..200 {
-                let next = [ours.clone().0.next_u32(), ours.0.next_u32()];
-                assert_eq!(next, [released.next_u32(); 2], "seed {seed}");
+                let [cloned, next] = [timeouts.clone().0.next_u32(), timeouts.0.next_u32()];
+                assert_eq!(cloned, next, "seed {seed}");
+                digest = digest.wrapping_mul(31).wrapping_add(next.into());
             }
+            assert_eq!(digest, released, "seed {seed}");
         }
     }
 

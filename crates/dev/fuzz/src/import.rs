@@ -5,12 +5,9 @@ use etcd_datadir::{DataDir, Field, Piece};
 /// Reads an archive or a single file. Checks that extraction respects the limits, that no path escapes the directory,
 /// and that each file's fields are within bounds.
 pub(crate) fn archive(bytes: &[u8]) {
-    let Ok(files) = files::archive::read("x", bytes) else { return };
+    let Ok(files) = archive::read("x", bytes) else { return };
     let total: u64 = files.iter().map(etcd_datadir::DataFile::len).sum();
-    assert!(
-        total <= files::archive::TOTAL_BYTES_MAX && files.len() <= files::archive::FILES_MAX,
-        "bounded"
-    );
+    assert!(total <= archive::TOTAL_BYTES_MAX && files.len() <= files::FILES_MAX, "bounded");
     for file in &files {
         let is_outside =
             file.path.starts_with('/') || file.path.split('/').any(|part| part == "..");

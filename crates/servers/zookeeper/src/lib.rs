@@ -11,6 +11,7 @@
 //! | [`snapshot`] | snapshots, plain and compressed |
 //! | [`tree`] | the data tree, and how transactions change it |
 //! | [`database`] | tree and sessions, and their recovery from snapshot and log |
+//! | [`masking`] | hides the password hashes in ACLs |
 //! | [`request`] | client requests, responses and authentication |
 //! | [`session`] | session IDs, passwords and expiry |
 //! | [`server`] | the server, standalone or as an ensemble member |
@@ -22,7 +23,9 @@ pub mod database;
 pub mod epoch_files;
 mod file_name;
 pub mod jute;
+pub mod masking;
 pub mod on_disk;
+mod purge;
 mod random;
 pub mod request;
 pub mod server;

@@ -3,12 +3,15 @@
 use std::fmt;
 
 use files::report::JavaDate;
+use phrase::{Phrase, say};
 
 use crate::txn::{Create, CreateKind, Txn};
 use crate::{Acl, ClientStat, Number};
 
 /// Characters of data that are shown.
 const SHOWN_MAX: usize = 60;
+/// Maximum length of a transaction's summary.
+const SUMMARY_BYTES_MAX: usize = 1000;
 
 /// Displays node data: text in quotes, or a hexadecimal prefix for binary data.
 #[derive(Debug, Clone, Copy)]
@@ -60,6 +63,18 @@ impl fmt::Display for ClientStat {
 }
 
 /// Omits the session: `create /app "world" ephemeral`.
+impl Txn {
+    /// Returns the text, truncated. A `closeSession` may list thousands of nodes.
+    pub fn summary(&self) -> Phrase {
+        let text = self.to_string();
+        let length = text.len();
+        if length <= SUMMARY_BYTES_MAX {
+            return text.into();
+        }
+        say!("{}… {length} bytes", &text[..text.floor_char_boundary(SUMMARY_BYTES_MAX)])
+    }
+}
+
 impl fmt::Display for Txn {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.name())?;

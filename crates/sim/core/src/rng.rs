@@ -5,7 +5,7 @@
 //! of the saved metadata, and [`Stream::at`] continues from it. The bounded sampler is implemented here because every
 //! fingerprint depends on it, so it must not change with a dependency's version.
 
-use rand_chacha::ChaCha8Rng;
+use chacha20::ChaCha8Rng;
 use rand_core::{Rng, SeedableRng};
 use serde::{Deserialize, Serialize};
 
@@ -66,9 +66,15 @@ pub(crate) fn stretch(number: u32) -> u128 {
 }
 
 /// One consumer's random stream.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub struct Stream {
     rng: ChaCha8Rng,
+}
+
+impl Clone for Stream {
+    fn clone(&self) -> Stream {
+        Stream { rng: ChaCha8Rng::deserialize_state(&self.rng.serialize_state()) }
+    }
 }
 
 impl Stream {
@@ -155,7 +161,10 @@ mod tests {
                 one.draw();
             }
             let mut other = Stream::at(42, Consumer::Network, one.position());
-            assert_eq!((one.draw(), one.draw()), (other.draw(), other.draw()), "after {skip}");
+            let mut clone = one.clone();
+            let draws = (one.draw(), one.draw());
+            assert_eq!(draws, (other.draw(), other.draw()), "after {skip}");
+            assert_eq!(draws, (clone.draw(), clone.draw()), "after {skip}");
         }
     }
 

@@ -1,12 +1,10 @@
 //! Represents the files of a data directory and the reports about them, for any engine.
 //!
-//! [`DataFile`] is one file, either in memory or read on demand from a [`PageSource`]. [`archive`] reads files from
-//! archives, within resource limits. Engines describe their findings with the types in [`report`], which the CLI and
-//! the web app display without engine-specific code.
+//! [`DataFile`] is one file, either in memory or read on demand from a [`PageSource`]. Engines describe their
+//! findings with the types in [`report`], which the CLI and the web app display without engine-specific code.
 //!
 //! This crate does not access a file system or parse any server's formats.
 
-pub mod archive;
 pub mod checksum;
 mod new_files;
 pub mod report;
@@ -18,3 +16,6 @@ pub use paged::{
     ReadError,
 };
 pub use text::decode_text;
+
+/// The most files and directories that are read from an archive or a folder.
+pub const FILES_MAX: usize = 20_000;

@@ -27,8 +27,9 @@ use phrase::Phrase;
 
 pub use agreement::{Agreement, Conflict, ConflictKind, MemberReport};
 pub use bolt::FreedPair;
+pub use etcd_fields::PageKind;
 pub use export::{Edited, Edits, Export, ExportAs, ExportError, Exported};
-pub use fields::{FieldsError, PageKind, PageRole, PieceIndex, Pieces, page_piece, snap_piece};
+pub use fields::{FieldsError, PageRole, PieceIndex, Pieces};
 use files::Content;
 pub use files::DataFile;
 pub use files::report::{
@@ -47,7 +48,6 @@ pub use read::error::DataDirError;
 pub use read::kind::{Kind, is_backup, is_database, may_be_database};
 pub use read::leftovers::{PATCH_SUFFIX, WRITE_MARKER};
 pub use read::log::{Damage, LogRecord, records_behind};
-pub use read::masking;
 pub use read::request::{Request, RequestValue};
 pub use repair::{RepairError, Repaired};
 pub use state::history::{
@@ -110,7 +110,7 @@ impl DataDir {
         let (kind, root) = match kind::recognise(&files)? {
             DetectedInput::Here(kind, root) => (kind, root),
             DetectedInput::Packed(file) => {
-                let directory = DataDir::from_files(files::archive::unpack(&file)?)?;
+                let directory = DataDir::from_files(archive::unpack(&file)?)?;
                 return Ok(DataDir { folder: file.path, ..directory }.among(&files));
             }
         };

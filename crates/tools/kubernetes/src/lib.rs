@@ -19,7 +19,7 @@ mod yaml;
 
 pub use changes::{Change, changes};
 pub use decode::Keyring;
-pub use etcd_datadir::masking::HIDDEN;
+pub use etcd_fields::masking::HIDDEN;
 pub use metadata::Writer;
 pub use object::Object;
 pub use yaml::to_yaml;

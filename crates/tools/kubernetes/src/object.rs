@@ -3,7 +3,7 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use etcd_datadir::Version;
-use etcd_datadir::masking::is_secret_key;
+use etcd_fields::masking::is_secret_key;
 use serde::Serialize;
 use serde_json::{Map, Value};
 

@@ -16,7 +16,6 @@ mod inspect;
 mod layout;
 mod listing;
 mod log_record;
-pub mod masking;
 mod order;
 mod overview;
 mod proof;

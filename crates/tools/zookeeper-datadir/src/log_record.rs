@@ -1,8 +1,9 @@
 //! Log records in the form that the CLI and the web app list.
 
 use bytes::Bytes;
-use phrase::{Phrase, Say, say};
+use phrase::{Phrase, Say};
 use serde::{Serialize, Serializer};
+use zookeeper::masking::mask_txn;
 use zookeeper::txn::{Create, CreateKind, Logged, Txn};
 use zookeeper::txnlog::Record;
 use zookeeper::{Acl, Zxid};
@@ -120,7 +121,7 @@ impl From<Record<'_>> for LogRecord {
                 session: Some(format!("{:#x}", header.session)),
                 cxid: Some(header.cxid),
                 time: Some(header.time),
-                text: shortened(txn.to_string()),
+                text: txn.summary(),
                 operation: Some(Operation::of(txn)),
                 digest,
                 ..empty
@@ -129,16 +130,14 @@ impl From<Record<'_>> for LogRecord {
     }
 }
 
-/// Maximum length of a transaction's description.
-const TEXT_BYTES_MAX: usize = 1000;
-
-/// Truncates a description. A `closeSession` may list thousands of nodes.
-pub(crate) fn shortened(text: String) -> Phrase {
-    let length = text.len();
-    if length <= TEXT_BYTES_MAX {
-        return text.into();
+impl LogRecord {
+    /// Describes a record without its password hashes.
+    pub fn masked(mut record: Record<'_>) -> LogRecord {
+        if let Ok(logged) = &mut record.what {
+            mask_txn(&mut logged.txn);
+        }
+        LogRecord::from(record)
     }
-    say!("{}… {length} bytes", &text[..text.floor_char_boundary(TEXT_BYTES_MAX)])
 }
 
 impl Operation {

@@ -14,15 +14,6 @@ use super::{DataDir, order};
 /// The minimum number of snapshots that autopurge keeps.
 const SNAPSHOTS_KEPT: usize = 3;
 
-impl DataDir {
-    /// Returns the files that autopurge deletes with this `autopurge.snapRetainCount`, even if recovery needs them.
-    pub fn autopurged(&self, snapshots: usize) -> Vec<String> {
-        let newest = self.database.snapshots.iter().rev().filter(|file| file.is_candidate());
-        let oldest = newest.take(snapshots).last();
-        oldest.map_or(Vec::new(), |oldest| before(&self.database, oldest.zxid))
-    }
-}
-
 /// Returns the files older than the third-newest readable snapshot. Returns none if the tree cannot be restored
 /// completely or the log repeats a record, because any file may be needed for a repair.
 pub(super) fn purgeable(directory: &DataDir, restored: Option<&Restored>) -> Vec<String> {
@@ -41,7 +32,7 @@ pub(super) fn purgeable(directory: &DataDir, restored: Option<&Restored>) -> Vec
         !skipped.contains(&*file.file.path)
             && (restored.snapshot == Some(file.zxid) || file.read(LENGTH_MAX).is_ok())
     };
-    third(files, is_read).map_or(Vec::new(), |oldest| before(files, oldest))
+    third(files, is_read).map_or(Vec::new(), |oldest| files.before(oldest))
 }
 
 /// Returns the files that recovery needs but autopurge would delete.
@@ -49,8 +40,8 @@ pub(super) fn endangered(directory: &DataDir, restored: &Restored) -> Vec<String
     let files = &directory.database;
     let oldest = third(files, |_| true).filter(|oldest| restored.snapshot < Some(*oldest));
     let (Some(oldest), Some(used)) = (oldest, restored.snapshot) else { return Vec::new() };
-    let unneeded: Set<String> = before(files, used).into_iter().collect();
-    before(files, oldest).into_iter().filter(|file| !unneeded.contains(file)).collect()
+    let unneeded: Set<String> = files.before(used).into_iter().collect();
+    files.before(oldest).into_iter().filter(|file| !unneeded.contains(file)).collect()
 }
 
 /// Returns the third-newest snapshot that passes both `PurgeTxnLog`'s check and `is_wanted`.
@@ -58,13 +49,4 @@ fn third(files: &Files, is_wanted: impl Fn(usize) -> bool) -> Option<Zxid> {
     let candidates = files.snapshots.iter().enumerate().rev();
     let candidates = candidates.filter(|(at, file)| file.is_candidate() && is_wanted(*at));
     candidates.map(|(_, file)| file.zxid).nth(SNAPSHOTS_KEPT - 1)
-}
-
-/// Returns the snapshots and logs older than the snapshot `oldest`, except the newest log that starts at or before
-/// it.
-fn before(Files { snapshots, logs }: &Files, oldest: Zxid) -> Vec<String> {
-    let older = snapshots.iter().filter(|file| file.zxid < oldest).map(|file| &file.file.path);
-    let open = logs.iter().map(|log| log.zxid).rfind(|zxid| *zxid <= oldest);
-    let closed = logs.iter().filter(|log| Some(log.zxid) < open).map(|log| &log.file.path);
-    older.chain(closed).cloned().collect()
 }

@@ -12,8 +12,8 @@ use crate::actions::{
     Actions, browser, draft, keyboard, live, navigation, presence, site, story, time,
 };
 use crate::bridge::{Bridge, WorkerMessage};
+use crate::model::cluster::motion::SharedMotion;
 use crate::model::page::{Page, PageEvent};
-use crate::panels::cluster_view::motion::SharedMotion;
 use crate::panels::directory::ReadingCard;
 use crate::panels::source::Sources;
 use crate::panels::{cards, layouts};

@@ -8,8 +8,8 @@
 //! model    the UI state: plain data and one reducer
 //! ```
 //!
-//! A file may use only its own layer and lower layers, which xtask tests. `model` and `words` need no browser, so
-//! their tests run natively. Components are tested in a browser, through [`testing`].
+//! A file may use only its own layer and lower layers, which xtask tests. A native build has only `model` and
+//! `words`, so their tests compile no Yew. Everything else is tested in a browser, through `testing`.
 //!
 //! A frame from the worker arrives as a `PageEvent`, and `model::page::Page::after` applies it. Panels skip rendering
 //! when their data is pointer-equal to the previous frame's. A click runs an action, which is defined in
@@ -18,15 +18,30 @@
 //!
 //! Engine-specific code is in `model::engine`, `words::engine` and the engine's folder in `panels::server`.
 
+#![cfg_attr(
+    not(target_arch = "wasm32"),
+    allow(
+        dead_code,
+        unused_imports,
+        reason = "the layers that use the others exist only in a browser"
+    )
+)]
+
+#[cfg(target_arch = "wasm32")]
 pub(crate) mod actions;
+#[cfg(target_arch = "wasm32")]
 mod app;
+#[cfg(target_arch = "wasm32")]
 mod bridge;
 pub(crate) mod model;
+#[cfg(target_arch = "wasm32")]
 mod panels;
+#[cfg(target_arch = "wasm32")]
 pub mod testing;
 pub(crate) mod words;
 
 /// Loads the user's language, then mounts the UI in place of the static content of `index.html`.
+#[cfg(target_arch = "wasm32")]
 pub fn start() {
     console_error_panic_hook::set_once();
     let document = web_sys::window().and_then(|window| window.document());

@@ -1,4 +1,4 @@
-//! Mounts components without a layout, for `crates/dev/wasm-tests/tests/page`.
+//! Mounts components without a layout, and describes the shortcuts, for `crates/dev/wasm-tests/tests/page`.
 //!
 //! This module is not behind `cfg(test)` or a feature, because either would compile the crate a second time. The web
 //! app never calls it, so the linker drops it.
@@ -7,11 +7,13 @@ use web_sys::Element;
 use yew::AppHandle;
 use yew::prelude::*;
 
+use crate::actions::table::{Action, Possible, TABLE, keys};
 use crate::actions::use_shown_run;
 use crate::app::{use_selection, use_worker, with_contexts};
 use crate::model::address::Address;
+use crate::model::cluster::motion::SharedMotion;
+use crate::model::layout::Layout;
 use crate::model::page::{Page, Theme};
-use crate::panels::cluster_view::motion::SharedMotion;
 pub use crate::panels::fixtures;
 use fixtures::Fixture;
 
@@ -55,4 +57,27 @@ fn Root(props: &Props) -> Html {
     use_selection(&page, &actions);
     let content = props.fixtures.iter().map(|Fixture(draw)| draw(&page)).collect();
     with_contexts(&actions, &page, content)
+}
+
+/// Returns each action's name and keys, in the order of their table.
+pub fn shortcuts() -> impl Iterator<Item = (String, &'static [&'static str])> {
+    TABLE.iter().map(|row| (format!("{:?}", row.action), row.keys))
+}
+
+/// Returns the name of a key's action in the workbench, and in a story.
+pub fn actions_of_key(key: &str) -> [Option<String>; 2] {
+    [Layout::Workbench, Layout::Story]
+        .map(|layout| Action::of_key(key, layout).map(|action| format!("{action:?}")))
+}
+
+/// Returns the keys and the description in each line of the help.
+pub fn help_lines() -> Vec<(Vec<&'static str>, String)> {
+    keys().map(|(caps, help)| (caps, help.to_string())).collect()
+}
+
+/// Returns the names of the actions that are enabled before the first frame.
+pub fn actions_without_a_run() -> Vec<String> {
+    let possible = Possible::on(&Page::default());
+    let actions = TABLE.iter().map(|row| row.action).filter(|action| possible.has(*action));
+    actions.map(|action| format!("{action:?}")).collect()
 }

@@ -39,6 +39,7 @@ pub mod search;
 mod speed;
 mod storage;
 mod timeline;
+#[cfg(target_arch = "wasm32")]
 mod wire;
 
 pub use caption::Caption;
@@ -57,6 +58,7 @@ pub use storage::{
     UnsavedRun,
 };
 pub use timeline::{BranchView, Timeline};
+#[cfg(target_arch = "wasm32")]
 pub use wire::{pack, pack_with_file, unpack, unpack_with_file};
 
 /// A placeholder that a panel replaces with markup, such as a link.

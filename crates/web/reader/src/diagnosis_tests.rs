@@ -322,7 +322,7 @@ fn advice_that_asks_for_more_than_a_repair_is_listed() {
         return;
     };
     let archive = DataFile::new("n1.tar.gz", std::fs::read(path).unwrap(), 0);
-    let found = diagnosis(&mut session(&files::archive::unpack(&archive).unwrap()));
+    let found = diagnosis(&mut session(&archive::unpack(&archive).unwrap()));
     let list = texts(found.findings.as_slice(), "findings").concat();
     assert!(list.contains("Repair every member"), "{list}");
 }
@@ -334,7 +334,7 @@ fn an_intact_copy_without_a_complete_log_is_fine_and_not_proved() {
         return;
     };
     let archive = DataFile::new("n1.tar.gz", fs::read(path).unwrap(), 0);
-    let mut files = files::archive::unpack(&archive).unwrap();
+    let mut files = archive::unpack(&archive).unwrap();
     // As a purge does.
     files.retain(|file| !file.path.ends_with("/log.1") && !file.path.ends_with("/snapshot.0"));
     let mut session = session(&files);
@@ -349,7 +349,7 @@ fn an_intact_copy_without_a_complete_log_is_fine_and_not_proved() {
 fn the_row_of_a_revision_bump_is_not_listed_as_a_key() {
     let Some(path) = reference::data("reports8/bumped.tar.gz") else { return };
     let archive = DataFile::new("n1.tar.gz", fs::read(path).unwrap(), 0);
-    let mut files = files::archive::unpack(&archive).unwrap();
+    let mut files = archive::unpack(&archive).unwrap();
     files.retain(|file| file.path.contains("/dir/"));
     let all = Question::Keys {
         revision: 0,

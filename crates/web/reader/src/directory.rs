@@ -93,8 +93,8 @@ impl Directory {
     /// Returns the ranges of the Kubernetes Secrets and passwords that overlap a range of a file.
     pub(super) fn secrets(&self, file: &DataFile, range: &Range<u64>) -> Vec<Range<u64>> {
         match self {
-            Directory::Etcd(_) => etcd_datadir::masking::secrets_in_file(file, range),
-            Directory::Zookeeper(_) => zookeeper_datadir::masking::secrets_in_file(file, range),
+            Directory::Etcd(_) => etcd_fields::masking::secrets_in_file(file, range),
+            Directory::Zookeeper(_) => zookeeper::masking::secrets_in_file(file, range),
         }
     }
 

@@ -1,13 +1,13 @@
 //! Reads the user's files in place, piece by piece.
 //!
-//! A database does not need to fit in memory. Archives are unpacked as a stream within the limits of `files::archive`,
+//! A database does not need to fit in memory. Archives are unpacked as a stream within the limits of `archive`,
 //! and only their contents are kept.
 
 use std::io::BufReader;
 
+use archive::{ArchiveError, Collector};
 use bolt::{PageSource, Paged};
 use etcd_datadir::DataFile;
-use files::archive::{ArchiveError, Collector};
 
 use web_protocol::reader::SAMPLES;
 
@@ -34,7 +34,7 @@ pub(super) fn files(name: &str, dropped: Vec<Dropped>) -> Result<Vec<DataFile>, 
     let file = |Dropped { path, source }| DataFile::paged(path, Paged::new(source));
     let files: Vec<DataFile> = dropped.into_iter().map(file).collect();
     // An archive among other files is treated as an ordinary file of the directory.
-    let are_archives = files.iter().all(files::archive::is_packed);
+    let are_archives = files.iter().all(archive::is_packed);
     for file in files {
         let path = &file.path;
         if are_archives {

@@ -22,7 +22,7 @@ const PASSWORD: &str = "zqzqzqzqzqzqzqzqzqzqzqzq";
 
 fn reference_files(name: &str) -> Option<Vec<DataFile>> {
     let path = reference::data(&format!("reports3/{name}"))?;
-    Some(files::archive::read(name, &std::fs::read(path).unwrap()).unwrap())
+    Some(archive::read(name, &std::fs::read(path).unwrap()).unwrap())
 }
 
 fn ask(session: &mut Session, question: &Question) -> ReaderReply {

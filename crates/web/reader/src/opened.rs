@@ -1,11 +1,11 @@
 //! Answers queries on an open etcd data directory.
 
+use archive::ArchiveError;
 use etcd::mvcc::{KeyRange, prefix_end};
-use etcd_datadir::masking::text_may_be_secret;
 use etcd_datadir::{
     DataDir, DataDirError, DataFile, FieldsError, Inspection, Kind, Release, State, UnknownRelease,
 };
-use files::archive::ArchiveError;
+use etcd_fields::masking::text_may_be_secret;
 use files::report::{Findings, Overview};
 use phrase::{Phrase, Say, Text, say, text};
 use sim::view::{KeyView, StoreView, Window};

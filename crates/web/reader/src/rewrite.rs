@@ -50,7 +50,7 @@ impl Rewritten {
         match (&self.folder, &self.files[..]) {
             (None, [only]) => io::copy(&mut only.reader(), into).map(|_| ()),
             (folder, files) => {
-                files::archive::write(files, folder.as_deref().unwrap_or("files"), now, into)
+                archive::write(files, folder.as_deref().unwrap_or("files"), now, into)
             }
         }
     }

@@ -4,11 +4,11 @@ use files::report::{Findings, Piece, fact};
 use phrase::{Phrase, Say, say, text};
 use sim::view::{LogFile, WalRow};
 use zookeeper::database::Restored;
+use zookeeper::masking::{mask_acl, mask_record};
 use zookeeper::tree::{Node, Tree};
 use zookeeper::txnlog::HEADER_BYTES;
 use zookeeper::txnlog::{Record, Records as LogRecords};
 use zookeeper::{Acls, Data, Zxid};
-use zookeeper_datadir::masking::{mask_acl, mask_record};
 use zookeeper_datadir::{DataDir, Inspection, LogRecord, NodeSummary, Release, UnknownRelease};
 
 use super::opened::{FOR_SESSION, shortened};

@@ -110,7 +110,7 @@ fn walk(bucket: &Bucket<'_>, depth: usize, items: &mut Vec<Bytes>) -> Result<(),
 
 /// Names and bytes of the files; what is no archive any more has none.
 fn archive(bytes: &[u8]) -> Reading {
-    match files::archive::read("x", bytes) {
+    match archive::read("x", bytes) {
         Ok(files) if files.iter().all(|file| file.path != "x") => {
             let of = |file: DataFile| {
                 let bytes = file.range(0, file.len()).expect("all of it");

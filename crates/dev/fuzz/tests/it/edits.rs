@@ -3,8 +3,8 @@
 //! Every request that a network target accepts must be recordable, and must not stop a server or violate an invariant. In
 //! the `kubernetes` target, the fast structure check must find the same protobuf damage as the decoder.
 
+use chacha20::ChaCha8Rng;
 use quorarium_fuzz::{run, seeds};
-use rand_chacha::ChaCha8Rng;
 use rand_core::{Rng as _, SeedableRng as _};
 
 /// Values at which lengths, varints and JSON change their meaning.

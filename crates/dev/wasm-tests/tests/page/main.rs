@@ -13,6 +13,7 @@ mod overview;
 mod raft_log;
 mod screen;
 mod server_actions;
+mod shortcuts;
 mod stages;
 mod steps;
 mod views;

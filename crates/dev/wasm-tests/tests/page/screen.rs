@@ -6,7 +6,7 @@
 use std::pin::pin;
 use std::task::{Context, Poll, Waker};
 
-use gloo::utils::{body, document, head, window};
+use gloo_utils::{body, document, head, window};
 use js_sys::{Array, Function, Promise, encode_uri_component};
 use wasm_bindgen::JsCast as _;
 use wasm_bindgen_futures::JsFuture;

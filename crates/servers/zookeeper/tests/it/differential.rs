@@ -8,7 +8,7 @@ use std::ops::Range as Numbers;
 use std::path::Path;
 
 use bytes::Bytes;
-use rand_chacha::ChaCha8Rng;
+use chacha20::ChaCha8Rng;
 use rand_core::{Rng as _, SeedableRng as _};
 use zookeeper::database::Database;
 use zookeeper::request::{

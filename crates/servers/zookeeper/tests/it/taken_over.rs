@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use rand_chacha::ChaCha8Rng;
+use chacha20::ChaCha8Rng;
 use rand_core::{Rng as _, SeedableRng as _};
 use zookeeper::Acl;
 use zookeeper::database::Database;

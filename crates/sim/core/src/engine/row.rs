@@ -3,7 +3,6 @@
 use std::fmt;
 
 use disk::Disk;
-use files::DataFile;
 use ordered::Set;
 use phrase::{Phrase, Text};
 
@@ -12,7 +11,7 @@ use super::{Command, Gauges, Layout, Memory, Server, Settings};
 use crate::base::Node;
 use crate::bugs::{BugId, BugInfo};
 use crate::fault::Flip;
-use crate::machine::{Machine, Repair, Start};
+use crate::machine::{Machine, Start};
 use crate::rng::Stream;
 use crate::scenario::error::Problem;
 use crate::scenario::verb::Verb;
@@ -78,8 +77,6 @@ pub struct Engine {
     pub(crate) rot: fn(&Disk, &str, u32) -> Option<(u64, u8)>,
     /// Returns the flip of such a bit in the newest durable log entry.
     pub newest_bit: fn(&Machine) -> Option<Flip>,
-    /// Runs `quorarium repair` on the files of a data directory.
-    pub(crate) repair: fn(&ClusterSpec, Vec<DataFile>) -> Result<Repair, Phrase>,
     /// Returns the files in the log directory that an operator's purge deletes if it keeps this many snapshots.
     pub(crate) old_files: fn(&Disk, u32) -> Vec<String>,
     /// Evaluates the expectations that apply only to ensembles.

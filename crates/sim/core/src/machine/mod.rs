@@ -11,6 +11,7 @@ mod head;
 mod milestone;
 mod pause;
 mod process;
+mod repair_tool;
 mod replayed;
 mod status;
 mod storage;
@@ -33,10 +34,10 @@ pub use self::milestone::Milestone;
 pub use self::process::{
     Blame, ClientOutput, Compactions, Effects, Fatal, Input, Leased, Process, Proposed, StreamInput,
 };
+pub use self::repair_tool::{Repair, RepairTool};
 pub use self::replayed::Replayed;
 pub use self::status::ServerStatus;
 pub use self::survivors::Survivors;
-pub(crate) use self::upkeep::Repair;
 pub use crate::base::{Role, Timer};
 
 use self::clock::Clock;

@@ -2,20 +2,14 @@
 //! not at all.
 
 use disk::{Disk, DiskError, EntryKind};
-use files::{DataFile, NewFiles};
+use files::DataFile;
 use phrase::{Phrase, say};
 
-use super::Machine;
+use super::Repair;
+use super::{Machine, RepairTool};
 use crate::engine::Autopurge;
 use crate::path::parent;
 use crate::scenario::ClusterSpec;
-
-/// What `quorarium repair` makes of a server's files.
-pub struct Repair {
-    pub result: NewFiles,
-    /// Whether the result may lack something that the server has acknowledged.
-    pub has_losses: bool,
-}
 
 impl Machine {
     /// Whether the disk can be read and written.
@@ -31,7 +25,7 @@ impl Machine {
         }
         let (root, mut disk) = (self.engine.layout.data_dir, self.disk.clone());
         let old = read_folder(&disk, root, "").map_err(|error| error.to_string())?;
-        let repair = (self.engine.repair)(spec, old.clone())?;
+        let repair = (RepairTool::installed().repair)(spec, old.clone())?;
         // An armed crash is meant for the server, which arms it again at its start.
         disk.disarm_crash();
         // The files at the top are the server's configuration, which is not the repair's business.

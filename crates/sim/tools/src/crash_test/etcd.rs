@@ -4,12 +4,10 @@ use ::etcd::release::Rule;
 use ::etcd::server::ServerEvent as Event;
 use ::etcd::wal::{FRAME_HEADER_BYTES, RecordKind, SegmentName};
 use disk::{Operation, Purpose, Recorded};
-use etcd_datadir::DataDir;
-use files::report::Verdict;
 use phrase::{Phrase, Text, say, text};
 use sim::engine::ServerEvent;
-use sim::engine::etcd::layout::{DATA_DIR, LOG_DIR};
-use sim::machine::{Machine, Power};
+use sim::engine::etcd::layout::LOG_DIR;
+use sim::machine::{Machine, Power, RepairTool};
 use sim::scenario::ClusterSpec;
 
 use crate::crash_test::durability::{Durability, Operated, Recovered};
@@ -41,9 +39,7 @@ fn note_recovered(event: &ServerEvent, recovered: &mut Recovered) {
 fn difference(spec: &ClusterSpec, machine: &Machine, _: &Recovered) -> Option<Text> {
     let Power::Failed(fatal) = machine.power() else { return None };
     fatal.reason.strip_prefix("failed to open database")?;
-    let release = spec.engine.etcd().version.to_string().parse().ok();
-    let verdict = DataDir::from_disk(&machine.disk, DATA_DIR).ok()?.verify(release).verdict;
-    (verdict != Verdict::Refuses).then_some(text!(
+    (RepairTool::installed().real_etcd_starts)(spec, &machine.disk).then_some(text!(
         "Real etcd checks less of its database. It starts on some of these disks, with a damaged page."
     ))
 }

@@ -59,7 +59,7 @@ pub fn archive(world: &World, node: Node, modified: u64) -> Result<Vec<u8>, Phra
     let files: Vec<_> =
         contents.map(|(path, length, bytes)| DataFile::new(path, bytes, length)).collect();
     let mut packed = Vec::new();
-    files::archive::write(&files, &node.to_string(), modified, &mut packed)
+    archive::write(&files, &node.to_string(), modified, &mut packed)
         .map_err(|error| error.to_string())?;
     Ok(packed)
 }

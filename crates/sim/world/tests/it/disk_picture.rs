@@ -105,8 +105,7 @@ impl User {
     fn compare(&mut self, stage: &str) {
         let view = self.view(Opened::Log);
         let files =
-            files::archive::read("files.tar.gz", &archive(&self.world, self.node, 0).unwrap())
-                .unwrap();
+            archive::read("files.tar.gz", &archive(&self.world, self.node, 0).unwrap()).unwrap();
         let drawn = view
             .files
             .iter()
@@ -261,7 +260,7 @@ fn disk_picture_names_the_torn_record_that_zookeeper_leaves_in_its_file() {
     user.press(&Task::Tear(user.node));
     let torn = user.view(Opened::Log).wal.opened.unwrap().row;
     let log = |world: &World| {
-        let files = files::archive::read("files.tar.gz", &archive(world, Node(1), 0).unwrap());
+        let files = archive::read("files.tar.gz", &archive(world, Node(1), 0).unwrap());
         files.unwrap().into_iter().find(|file| file.path.ends_with("/log.1")).unwrap()
     };
     let (offset, length) = (torn.piece.offset, torn.piece.length);

@@ -2,8 +2,8 @@
 
 use std::fmt::Write as _;
 
+use chacha20::ChaCha8Rng;
 use ordered::{Map, Set};
-use rand_chacha::ChaCha8Rng;
 use rand_core::{Rng as _, SeedableRng as _};
 use sim::base::SECOND_NS;
 use sim::engine::Server;

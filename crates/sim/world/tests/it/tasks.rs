@@ -4,7 +4,7 @@ pub(crate) mod bench;
 mod effects;
 mod steady;
 
-use rand_chacha::ChaCha8Rng;
+use chacha20::ChaCha8Rng;
 use rand_core::{Rng as _, SeedableRng as _};
 use sim::view::{Query, Task};
 use sim::{Node, World};

@@ -95,7 +95,7 @@ fn apply_revision(store: &mut Store<FileBackend>, changes: &[DeltaRecord]) -> us
 }
 
 fn read(file: &DataFile) -> Result<Vec<DeltaRecord>, String> {
-    let unpacked = files::archive::is_packed(file).then(|| files::archive::unpack(file));
+    let unpacked = archive::is_packed(file).then(|| archive::unpack(file));
     let unpacked = unpacked.transpose().map_err(|error| error.to_string())?;
     let content = unpacked.as_ref().and_then(|files| files.first()).unwrap_or(file);
     if content.len() > DELTA_BYTES_MAX {

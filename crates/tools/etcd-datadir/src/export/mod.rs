@@ -25,7 +25,6 @@ use self::read_back::Expected;
 use crate::matching::two_histories::ChosenHistory;
 use crate::read::backend::contents::REVISION_END;
 use crate::read::leaves::{has_detached_rows, has_uncounted_rows};
-use crate::read::masking::masked_text;
 use crate::read::rows::{interrupted, newest_revision};
 use crate::read::wal::Contents;
 use crate::read::{ignored, leftovers, members, snap};
@@ -42,6 +41,7 @@ use etcd::mvcc::{Backend as _, Bucket, FileBackend, MvccError};
 use etcd::proto::etcdserverpb::Metadata;
 use etcd::request::Range;
 use etcd::restore::{DATABASE, RaftState};
+use etcd_fields::masking::masked_text;
 
 /// Maximum number of keys in memory at a time.
 const PAGE_KEYS: i64 = 256;

@@ -5,68 +5,14 @@
 
 mod page;
 
-pub use page::page_piece;
-
-use bytes::Bytes;
-use files::checksum::crc32c;
-use files::report::{Field, Piece};
-use phrase::{Phrase, Say, say};
+use etcd_fields::masking::{mask_page, mask_record, mask_snap};
+use etcd_fields::{PageKind, snap_piece};
+use files::report::Piece;
+use phrase::{Phrase, Say};
 
 use crate::read::kind::{SNAP_DIRECTORY, WAL_DIRECTORY};
-use crate::read::masking::{mask_page, mask_record, mask_snap};
 use crate::{BackendError, BackendFile, DataDir, DataFile, Kind, LogRecord};
-use etcd::proto::layout::{Messages, SNAP_FILE, wire_field};
 use etcd::wal::{RecordLimit, Segment, frame_within, record_fields};
-
-/// The role of a database page.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum PageKind {
-    /// One of the two meta pages.
-    Meta,
-    /// The list of free pages.
-    Freelist,
-    /// A branch page, which refers to child pages.
-    Branch,
-    /// A leaf page, which holds keys and values.
-    Leaf,
-    /// An unreferenced page.
-    Free,
-    /// An unreferenced page that may belong under an unreadable page.
-    Unreached,
-    /// A referenced page with an invalid type.
-    Damaged,
-}
-
-impl PageKind {
-    /// The kind of a page in a tree, by the flags in its header.
-    fn of_flags(flags: u64) -> PageKind {
-        match flags {
-            1 => PageKind::Branch,
-            2 => PageKind::Leaf,
-            _ => PageKind::Damaged,
-        }
-    }
-
-    fn is_parsed(self) -> bool {
-        match self {
-            PageKind::Meta | PageKind::Freelist | PageKind::Branch | PageKind::Leaf => true,
-            PageKind::Free | PageKind::Unreached | PageKind::Damaged => false,
-        }
-    }
-
-    /// The name used in [`Piece::kind`].
-    pub fn as_str(self) -> &'static str {
-        match self {
-            PageKind::Meta => "meta",
-            PageKind::Freelist => "freelist",
-            PageKind::Branch => "branch",
-            PageKind::Leaf => "leaf",
-            PageKind::Free => "free",
-            PageKind::Unreached => "unreached",
-            PageKind::Damaged => "damaged",
-        }
-    }
-}
 
 /// A summary of a database page, without its fields.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -223,59 +169,4 @@ fn piece_of(segment: &Segment, record: LogRecord) -> Piece {
         fields: fields.map_or_default(|frame| record_fields(&frame, crc_ok)),
         ..Piece::default()
     }
-}
-
-/// Names the fields of a `.snap` file.
-pub fn snap_piece(file: &DataFile) -> Piece {
-    let bytes = file.range(0, file.len()).unwrap_or_default();
-    let mut fields = Vec::new();
-    Messages::new(&mut fields).message("", &SNAP_FILE, &bytes, 0);
-    let data = bytes_of(&fields, "data", &bytes);
-    if let Some(crc) = fields.iter_mut().find(|field| field.name == "crc") {
-        crc.ok = Some(crc.value == Some(crc32c(&data).into()));
-    }
-    fill_gaps(&mut fields, 0, file.len());
-    let index = fields.iter().find(|field| field.name == "data.metadata.index");
-    let index = index.and_then(|field| field.value).unwrap_or(0);
-    Piece {
-        length: file.len(),
-        kind: "snap".to_owned(),
-        summary: say!("entries up to {index}"),
-        damage: crate::read::snap::read(file).err().map(|error| error.reason().into()),
-        fields,
-        ..Piece::default()
-    }
-}
-
-/// The contents of a bytes field, without its tag and length.
-fn bytes_of(fields: &[Field], name: &str, bytes: &Bytes) -> Bytes {
-    let field = fields.iter().find(|field| field.name == name);
-    let content = field.and_then(|field| {
-        let start = usize::try_from(field.start).ok()?;
-        wire_field(bytes, start).map(|field| bytes.slice(field.content))
-    });
-    content.unwrap_or_default()
-}
-
-/// Adds `unused` fields for the gaps between top-level fields, and sorts all fields.
-fn fill_gaps(fields: &mut Vec<Field>, start: u64, end: u64) {
-    put_in_order(fields);
-    let mut at = start;
-    let mut gaps = Vec::new();
-    for field in fields.iter().filter(|field| !field.name.contains('.')) {
-        if field.start > at {
-            gaps.push(Field::new("unused", at..field.start));
-        }
-        at = at.max(field.end);
-    }
-    if at < end {
-        gaps.push(Field::new("unused", at..end));
-    }
-    fields.extend(gaps);
-    put_in_order(fields);
-}
-
-/// Sorts by start offset, with outer fields first.
-fn put_in_order(fields: &mut [Field]) {
-    ordered::sort_by(fields, |a, b| (a.start, b.end).cmp(&(b.start, a.end)));
 }

@@ -5,9 +5,9 @@ use prost::Message as _;
 
 use super::summary::{AuthSummary, PermissionSummary, RoleSummary, UserSummary};
 use crate::read::backend::{BackendError, BackendFile, contents};
-use crate::read::masking::masked_text;
 use etcd::mvcc::Bucket;
 use etcd::proto::authpb::{Permission, PermissionType, Role, User};
+use etcd_fields::masking::masked_text;
 
 /// Reads the buckets `auth`, `authUsers` and `authRoles`.
 pub(super) fn read(backend: &BackendFile) -> Result<AuthSummary, BackendError> {

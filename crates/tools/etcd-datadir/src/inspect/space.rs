@@ -15,10 +15,10 @@ use sha2::{Digest as _, Sha256};
 
 use super::summary::base64;
 use crate::read::backend::contents;
-use crate::read::masking::{key_of_row, masked_name};
 use crate::{BackendError, BackendFile};
 use etcd::mvcc::{Bucket, Revision};
 use etcd::proto::mvccpb::KeyValue;
+use etcd_fields::masking::{key_of_row, masked_name};
 
 /// Maximum number of names in the table.
 const NAMES_MAX: usize = 1 << 16;

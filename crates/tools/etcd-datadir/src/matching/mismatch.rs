@@ -26,7 +26,6 @@ use prost::Message as _;
 use super::attempts::{Attempt, Outcome};
 use super::numbering::{Anchor, Evidence};
 use super::{Applied, Matching, SURE};
-use crate::read::masking::key_of_row;
 use crate::read::request::v3_request;
 use crate::read::rows::{digest, is_a_bit_away, main_of};
 use crate::read::wal::until;
@@ -34,6 +33,7 @@ use crate::read::writes::{Writes, named};
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision};
 use etcd::proto::mvccpb::KeyValue;
 use etcd::proto::rpc::PutRequest;
+use etcd_fields::masking::key_of_row;
 
 /// Each differing row costs a search of the entries around it. More such rows are not checked.
 const DIFFERING_MAX: usize = 1000;

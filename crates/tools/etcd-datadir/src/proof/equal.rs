@@ -8,13 +8,13 @@ use phrase::{Phrase, say, text};
 use prost::Message;
 
 use super::Replay;
-use crate::read::masking::key_of_row;
 use crate::read::writes::named;
 use etcd::auth::is_enabled;
 use etcd::mvcc::backend::AUTH_REVISION;
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Row};
 use etcd::proto::authpb::{Role, User};
 use etcd::proto::leasepb::Lease;
+use etcd_fields::masking::key_of_row;
 
 /// At most this many passwords are hashed, which takes about 50 ms each. With more, the states count as different.
 const HASHED_MAX: usize = 100;

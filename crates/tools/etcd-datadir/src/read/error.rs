@@ -1,7 +1,7 @@
 //! Errors from locating a data directory among files.
 
+use archive::ArchiveError;
 use disk::DiskError;
-use files::archive::ArchiveError;
 use ordered::Set;
 use phrase::{Phrase, Say, say};
 

@@ -5,11 +5,11 @@ use phrase::Say;
 use serde::Serialize;
 
 use super::gardener;
-use super::masking::masked_name;
 use crate::{DataDir, DataDirError, DataFile};
 use bolt::PIECE_BYTES;
 use etcd::snap::SnapName;
 use etcd::wal::SegmentName;
+use etcd_fields::masking::masked_name;
 
 /// The WAL's path in an etcd data directory.
 pub(crate) const WAL_DIRECTORY: &str = "member/wal/";
@@ -124,7 +124,7 @@ fn unreadable_full(file: &DataFile) -> DataDirError {
 
 /// Builds the error for input without a database. It names a failed backup if there is one.
 fn nothing_in(files: &[DataFile]) -> DataDirError {
-    if let Some(file) = files.iter().find(|file| files::archive::is_encrypted(file)) {
+    if let Some(file) = files.iter().find(|file| archive::is_encrypted(file)) {
         return DataDirError::Encrypted { path: file.path.clone() };
     }
     let is_meant = |file: &&DataFile| {
@@ -134,8 +134,8 @@ fn nothing_in(files: &[DataFile]) -> DataDirError {
             || [".db", "snapshot", "backup"].iter().any(|part| name.contains(part))
     };
     let empty = |file: &DataFile| {
-        let is_packed_zeros = files::archive::packed_head(file).is_some_and(|head| is_zeros(&head));
-        let unpacked = is_packed_zeros.then(|| files::archive::unpack(file).ok()).flatten();
+        let is_packed_zeros = archive::packed_head(file).is_some_and(|head| is_zeros(&head));
+        let unpacked = is_packed_zeros.then(|| archive::unpack(file).ok()).flatten();
         let content = unpacked.as_ref().and_then(|files| files.first()).unwrap_or(file);
         has_only_zeros(content)
             .then(|| DataDirError::Empty { path: file.path.clone(), len: content.len() })
@@ -149,7 +149,7 @@ fn nothing_in(files: &[DataFile]) -> DataDirError {
         Some(DataDirError::NoDatabase { path: file.path.clone(), len: file.len(), head })
     };
     let is_sqlite = |file: &&DataFile| {
-        let head = files::archive::packed_head(file).map(Into::into);
+        let head = archive::packed_head(file).map(Into::into);
         head.or_else(|| file.head(HEAD_BYTES).ok()).is_some_and(|head| head.starts_with(SQLITE))
     };
     if let Some(file) = files.iter().filter(is_meant).find(is_sqlite) {
@@ -221,9 +221,9 @@ pub fn is_backup(file: &DataFile) -> bool {
     let mut parts = file.path.rsplit('/');
     let name = parts.next().unwrap_or_default();
     let is_named = (matches!(name, "snapshot.db" | "snapshot.db.gz")
-        || (name.starts_with("snapshot.") && files::archive::is_encrypted(file)))
+        || (name.starts_with("snapshot.") && archive::is_encrypted(file)))
         && parts.next() != Some("version-2");
-    let head = || files::archive::packed_head(file).or_else(|| Some(file.head(4).ok()?.to_vec()));
+    let head = || archive::packed_head(file).or_else(|| Some(file.head(4).ok()?.to_vec()));
     has_database(file) || (is_named && !head().is_some_and(|head| head.starts_with(b"ZKSN")))
 }
 
@@ -234,7 +234,7 @@ fn has_database(file: &DataFile) -> bool {
     let is_named = file.path.rsplit(['.', '/']).next() == Some("db");
     file.head(MAGIC_OFFSET + 4).is_ok_and(|head| has_magic(&head))
         || (is_named && is_bbolt(file))
-        || files::archive::packed_head(file).is_some_and(|head| has_magic(&head))
+        || archive::packed_head(file).is_some_and(|head| has_magic(&head))
 }
 
 /// Whether a bbolt meta page is at offset 0 or at any possible offset of page 1.

@@ -9,12 +9,12 @@ use prost::Message;
 use serde::Serialize;
 
 use super::kind::WAL_DIRECTORY;
-use super::masking::{HIDDEN, has_secret};
 use super::request::{Request, RequestValue, request_of};
 use super::resync;
 use etcd::proto::raftpb::{self, EntryType};
 use etcd::proto::walpb;
 use etcd::wal::{Frame, FrameError, RecordKind, Segment, frame_after};
+use etcd_fields::masking::{HIDDEN, has_secret};
 
 /// One WAL record, or a damaged range.
 #[derive(Debug, Clone, PartialEq, Serialize)]

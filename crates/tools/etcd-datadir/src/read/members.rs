@@ -11,7 +11,6 @@ use raft::{ConfChange, ConfChangeType};
 use super::backend::contents;
 use super::snap;
 use super::wal::Contents;
-use crate::read::masking::masked_text;
 use crate::{BackendError, BackendFile, DataDir, DataFile, Release};
 use etcd::membership::{Cluster, Member, VERSION_PATH};
 use etcd::mvcc::Bucket;
@@ -20,6 +19,7 @@ use etcd::proto::etcdserverpb::Request as V2Request;
 use etcd::release::Rule;
 use etcd::snap::SnapName;
 use etcd::v2store::V2Store;
+use etcd_fields::masking::masked_text;
 
 /// Both lists, after the last committed entry.
 #[derive(Debug, Clone)]

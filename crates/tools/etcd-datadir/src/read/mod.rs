@@ -15,7 +15,6 @@ pub(crate) mod kind;
 pub(crate) mod leaves;
 pub(crate) mod leftovers;
 pub(crate) mod log;
-pub mod masking;
 pub(crate) mod members;
 pub(crate) mod newest_rows;
 pub(crate) mod release;

@@ -5,11 +5,11 @@ use raft::{ConfChange, ConfChangeSingle, ConfChangeType, ConfChangeV2};
 use serde::ser::{SerializeMap, SerializeSeq};
 use serde::{Serialize, Serializer};
 
-use super::masking::{HIDDEN, mask_request};
 use etcd::apply::is_of_later_release;
 use etcd::proto::etcdserverpb::{InternalRaftRequest, Request as V2Request};
 use etcd::proto::raftpb::EntryType;
 use etcd::proto::{Field, FieldValue, LoggedRequest};
+use etcd_fields::masking::{HIDDEN, mask_request};
 
 /// The request in a WAL entry.
 #[derive(Debug, Clone, PartialEq, Serialize)]

@@ -5,12 +5,12 @@ use std::ops::ControlFlow;
 use bytes::Bytes;
 use prost::Message as _;
 
-use super::masking::{HIDDEN, masked_number, without_value};
 use crate::BackendFile;
 use etcd::hex::hex;
 use etcd::mvcc::store::{FINISHED_COMPACT_REVISION, SCHEDULED_COMPACT_REVISION};
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision};
 use etcd::proto::mvccpb::KeyValue;
+use etcd_fields::masking::{HIDDEN, masked_number, without_value};
 
 /// The main part of a revision's key.
 pub(crate) fn main_of(key: &[u8]) -> i64 {

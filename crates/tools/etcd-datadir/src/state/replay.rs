@@ -212,6 +212,7 @@ pub(crate) fn reads_the_past(entry: &raft::Entry) -> bool {
 mod tests {
     use super::*;
     use crate::State;
+    use chacha20::ChaCha8Rng;
     use etcd::auth::{AuthStore, is_valid_range};
     use etcd::mvcc::{Backend as _, Bucket, Rules, Store};
     use etcd::proto::authpb::{Permission, PermissionType, Role};
@@ -219,7 +220,6 @@ mod tests {
     use etcd::proto::membership::ClusterVersionSetRequest;
     use etcd::proto::rpc;
     use prost::Message as _;
-    use rand_chacha::ChaCha8Rng;
     use rand_core::{Rng as _, SeedableRng as _};
 
     fn entries(requests: Vec<InternalRaftRequest>) -> Vec<raft::Entry> {

@@ -11,11 +11,11 @@ use super::compaction::Compaction;
 use super::mapped::Pair;
 use super::pages::Contents;
 use crate::State;
-use crate::read::masking::{HIDDEN, key_of_row, may_be_secret};
 use crate::read::rows::{excerpt, number_excerpt};
 use crate::state::divergence::{Divergence, RowMatch};
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision};
 use etcd::proto::mvccpb::KeyValue;
+use etcd_fields::masking::{HIDDEN, key_of_row, may_be_secret};
 
 /// Maximum number of differences to list.
 pub(super) const SHOWN: usize = 100;

@@ -12,12 +12,12 @@ use super::mapped::Pair;
 use super::pages::{Contents, unreadable};
 use super::sequence::{self, Sequence};
 use crate::read::backend::contents::{REVISION_END, REVISIONS_OF_META};
-use crate::read::masking::key_of_row;
 use crate::read::rows::{excerpt, number_excerpt};
 use etcd::mvcc::Revision;
 use etcd::proto::mvccpb::KeyValue;
 use etcd::proto::rpc::{AlarmMember, AlarmType};
 use etcd::proto::strict;
+use etcd_fields::masking::key_of_row;
 
 /// All buckets that releases up to 3.6 create.
 const BUCKETS: [&str; 10] = [

@@ -13,7 +13,7 @@ use phrase::text;
 
 use super::FatalExit;
 use super::mapped::{MappedFile, PageAt, Pair, Root};
-use crate::read::masking::masked_number;
+use etcd_fields::masking::masked_number;
 
 /// A callback for each pair. An error ends the walk.
 pub(super) type Visit<'a> = dyn FnMut(&Pair) -> Result<(), FatalExit> + 'a;

@@ -134,7 +134,7 @@ fn purged_wal_only_names_a_key_if_the_evidence_is_ambiguous() {
 fn purged_wal_of_a_kubernetes_member_restores_a_config_map() {
     let Some(folder) = reference::data("reports3") else { return };
     let archive = std::fs::read(folder.join("deleted-object-only-in-the-log.tar.gz")).unwrap();
-    let source = directory(files::archive::read("report", &archive).unwrap());
+    let source = directory(archive::read("report", &archive).unwrap());
     let stored = source.history().unwrap();
     let mut versions = stored.of_key(b"/registry/configmaps/blog/press-settings").unwrap();
     let value = versions.by_ref().last().unwrap().unwrap().value.unwrap();

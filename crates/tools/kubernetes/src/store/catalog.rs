@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use etcd::mvcc::revision::StoredRevision;
-use etcd_datadir::masking::masked_name;
 use etcd_datadir::{DataDir, History, StateError, Stored};
+use etcd_fields::masking::masked_name;
 
 use super::layout::{Id, Layout, Resource, cluster_prefix};
 use crate::Keyring;

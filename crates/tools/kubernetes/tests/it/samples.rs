@@ -7,7 +7,7 @@ use kubernetes::store::{Catalog, Checks, Listed, Steps};
 
 fn open(name: &str) -> Option<(History, Catalog)> {
     let path = reference::data(&format!("reports3/{name}"))?;
-    let files = files::archive::read(name, &std::fs::read(path).unwrap()).unwrap();
+    let files = archive::read(name, &std::fs::read(path).unwrap()).unwrap();
     let history = DataDir::from_files(files).unwrap().history().unwrap();
     let catalog = Catalog::read(&history, Checks::Structure).unwrap();
     Some((history, catalog))

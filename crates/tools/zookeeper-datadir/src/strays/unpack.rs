@@ -2,8 +2,8 @@
 
 use std::io::BufReader;
 
+use archive::{ArchiveError, Collector};
 use files::DataFile;
-use files::archive::{ArchiveError, Collector};
 use ordered::Map;
 use phrase::{Phrase, Say as _, say};
 use zookeeper::database::Files;

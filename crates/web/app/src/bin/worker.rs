@@ -7,6 +7,8 @@ static ALLOCATOR: cap::Cap<std::alloc::System> = cap::Cap::new(std::alloc::Syste
 
 fn main() {
     #[cfg(target_arch = "wasm32")]
+    sim_repair::install();
+    #[cfg(target_arch = "wasm32")]
     if web_worker::search::is_wanted() {
         web_worker::search::start();
     } else {

@@ -14,7 +14,7 @@ use web_protocol::element::{ACTION, Element};
 fn reference_files(name: &str) -> Option<Vec<DataFile>> {
     let path = reference::data("reports3")?.join(name);
     let path = if path.exists() { path } else { reference::data("reports4")?.join(name) };
-    Some(files::archive::read(name, &std::fs::read(path).unwrap()).unwrap())
+    Some(archive::read(name, &std::fs::read(path).unwrap()).unwrap())
 }
 
 fn words(element: &Element) -> String {

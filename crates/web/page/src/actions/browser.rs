@@ -3,7 +3,7 @@
 use std::cell::Cell;
 use std::rc::Rc;
 
-use gloo::file::ObjectUrl;
+use gloo_file::ObjectUrl;
 use js_sys::{Array, Function, Reflect, Uint8Array};
 use sim_view::Node;
 use wasm_bindgen::{JsCast, JsValue};

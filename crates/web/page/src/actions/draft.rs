@@ -6,7 +6,7 @@
 
 use std::rc::Rc;
 
-use gloo::events::EventListener;
+use gloo_events::EventListener;
 use web_sys::Storage;
 use yew::prelude::*;
 

@@ -1,7 +1,7 @@
 //! Handles files that the user drops on the page or picks in a dialog. Dropped folders are read recursively.
 
-use files::archive::FILES_MAX;
-use gloo::events::{EventListener, EventListenerOptions};
+use files::FILES_MAX;
+use gloo_events::{EventListener, EventListenerOptions};
 use js_sys::{Array, Promise, Reflect};
 use phrase::Phrase;
 use wasm_bindgen::prelude::*;

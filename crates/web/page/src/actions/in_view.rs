@@ -3,7 +3,7 @@
 //! It reads only the document, so it serves every layout that has a `.worlds`. It scrolls only inside that element:
 //! `scrollIntoView` would also move the page around a frame.
 
-use gloo::events::EventListener;
+use gloo_events::EventListener;
 use wasm_bindgen::JsCast as _;
 use wasm_bindgen::closure::Closure;
 use web_sys::{Element, MutationObserver, MutationObserverInit};

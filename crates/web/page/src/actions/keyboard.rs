@@ -1,6 +1,6 @@
 //! Dispatches keyboard shortcuts, except for keys that a text field, a list or the browser handles.
 
-use gloo::events::{EventListener, EventListenerOptions};
+use gloo_events::{EventListener, EventListenerOptions};
 use sim_view::Node;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, KeyboardEvent};

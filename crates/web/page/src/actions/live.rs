@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use gloo::net::http;
+use gloo_net::http;
 use phrase::{Phrase, Say as _, Text};
 use wasm_bindgen_futures::spawn_local;
 
@@ -68,7 +68,7 @@ async fn follow(actions: &Actions) -> Result<(), Phrase> {
 pub(super) async fn post(path: &str, body: &str, no_answer: Text) -> Result<String, Phrase> {
     let answer = async {
         let response = http::Request::post(path).body(body)?.send().await?;
-        Ok::<_, gloo::net::Error>((response.status(), response.text().await?))
+        Ok::<_, gloo_net::Error>((response.status(), response.text().await?))
     };
     match answer.await {
         Ok((200, text)) => Ok(text),

@@ -3,7 +3,7 @@
 //!
 //! Going to another place leaves the open run first. That ends the tasks and downloads of the previous place.
 
-use gloo::events::EventListener;
+use gloo_events::EventListener;
 use phrase::{Phrase, Say as _};
 use wasm_bindgen::JsCast as _;
 use web_sys::HashChangeEvent;

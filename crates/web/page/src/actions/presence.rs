@@ -1,7 +1,7 @@
 //! Follows whether the user can see the run: a hidden run rests, and a page that is left holds no lock. The browser
 //! asks before it closes a page with unsaved work.
 
-use gloo::events::{EventListener, EventListenerOptions};
+use gloo_events::{EventListener, EventListenerOptions};
 use wasm_bindgen::JsCast as _;
 use web_sys::PageTransitionEvent;
 use yew::prelude::*;

@@ -5,7 +5,7 @@
 
 use std::cell::RefCell;
 
-use gloo::net::http::Request;
+use gloo_net::http::Request;
 use js_sys::{Promise, Uint8Array};
 use ordered::Map;
 use phrase::Phrase;

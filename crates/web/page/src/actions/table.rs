@@ -3,20 +3,21 @@
 //! Buttons, shortcuts, `aria-keyshortcuts` and the help's key list are all generated from this table. To add an action,
 //! add a variant to [`Action`], a row here, and its text in `words`.
 
-use gloo::timers::callback::Timeout;
+use gloo_timers::callback::Timeout;
 use phrase::Text;
 use sim_view::StepsView;
 
 use crate::model::card::Card;
 use crate::model::layout::Layout;
 use crate::model::page::{Page, PageEvent};
+use crate::model::speed::rung;
 use crate::model::story::StoryEvent;
 use crate::model::view_model::Part;
 use crate::words;
 use web_protocol::{Command, Move, Playback, Request, Speed};
 
 use super::browser::{PROMPT, close_menu, focus_element, take_focus_along};
-use super::time::{play_or_pause, rung, step};
+use super::time::{play_or_pause, step};
 use super::{Actions, site, story};
 
 /// An action. Its discriminant is its index in [`TABLE`].
@@ -54,9 +55,9 @@ pub(crate) enum Action {
 
 /// The definition of an action.
 pub(crate) struct Row {
-    action: Action,
+    pub(crate) action: Action,
     /// Shortcut keys, as `KeyboardEvent.key` values.
-    keys: &'static [&'static str],
+    pub(crate) keys: &'static [&'static str],
     /// When the shortcuts are active.
     pub(super) free: Free,
     /// The keys as displayed.
@@ -114,7 +115,7 @@ const MOVES_SIDEWAYS: &str =
     "[role=tablist], [role=region], [role=log], [role=tabpanel], .menu, input";
 
 /// All actions, in the order in which the help lists their keys.
-static TABLE: [Row; 28] = [
+pub(crate) static TABLE: [Row; 28] = [
     Row {
         action: Action::Play,
         keys: &[" "],
@@ -405,9 +406,17 @@ static TABLE: [Row; 28] = [
     },
 ];
 
+const _: () = {
+    let mut place = 0;
+    while place < TABLE.len() {
+        assert!(TABLE[place].action as usize == place, "the rows are in the order of `Action`");
+        place += 1;
+    }
+};
+
 impl Action {
     /// Finds the action of a key in a layout.
-    pub(super) fn of_key(key: &str, layout: Layout) -> Option<Action> {
+    pub(crate) fn of_key(key: &str, layout: Layout) -> Option<Action> {
         let rows = TABLE.iter().filter(|row| row.keys.contains(&key));
         rows.map(|row| row.action).find(|action| action.has_key_in(layout))
     }
@@ -564,54 +573,6 @@ fn close(Now { actions, page, .. }: &Now) {
         }
         Page { marked, .. } => {
             marked.iter().for_each(|node| actions.dispatch(PageEvent::Mark(*node)));
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn every_action_has_its_row_and_every_key_one_action() {
-        for (place, row) in TABLE.iter().enumerate() {
-            assert_eq!(row.action as usize, place, "{:?}", row.action);
-            let layout = if row.action.has_key_in(Layout::Workbench) {
-                Layout::Workbench
-            } else {
-                Layout::Story
-            };
-            assert!(
-                row.keys.iter().all(|key| Action::of_key(key, layout) == Some(row.action)),
-                "{:?}",
-                row.action
-            );
-        }
-        for key in ["Tab", "Enter", "F5", "a", "Shift", "0", "12", "PageDown"] {
-            assert_eq!(
-                Action::of_key(key, Layout::Workbench),
-                None,
-                "{key} is left to the browser"
-            );
-        }
-        assert_eq!(Action::of_key("c", Layout::Story), None);
-    }
-
-    #[test]
-    fn the_help_lists_every_key_that_a_button_shows_and_puts_related_ones_together() {
-        let lines: Vec<_> = keys().collect();
-        assert_eq!(lines[2], (vec![",", "."], words::STEP_HELP));
-        assert_eq!(lines.len(), 18);
-    }
-
-    #[test]
-    fn without_a_picture_nothing_is_done_to_servers() {
-        let possible = Possible::on(&Page::default());
-        assert!(possible.has(Action::Help) && possible.has(Action::Share));
-        for action in
-            [Action::Play, Action::Crash, Action::Restart, Action::Partition, Action::Heal]
-        {
-            assert!(!possible.has(action), "{action:?}");
         }
     }
 }

@@ -5,7 +5,7 @@ use yew::prelude::*;
 use crate::model::layout::Layout;
 use crate::model::page::Page;
 use crate::words;
-use web_protocol::{Command, Request, Speed};
+use web_protocol::{Command, Request};
 
 use super::Actions;
 
@@ -38,19 +38,6 @@ pub(crate) fn step(actions: &Actions) {
     actions.ask(Request::RunEvents(1));
 }
 
-/// Returns the next faster or slower preset speed, clamped at both ends.
-pub(crate) fn rung(speed: Speed, up: bool) -> Speed {
-    let is_below = |one: &Speed, other: &Speed| {
-        u64::from(one.num) * u64::from(other.den) < u64::from(other.num) * u64::from(one.den)
-    };
-    let [slowest, .., fastest] = Speed::LADDER;
-    if up {
-        Speed::LADDER.into_iter().find(|rung| is_below(&speed, rung)).unwrap_or(fastest)
-    } else {
-        Speed::LADDER.into_iter().rfind(|rung| is_below(rung, &speed)).unwrap_or(slowest)
-    }
-}
-
 /// Seeks to the point in time that the user typed. Event text is matched here because the simulator only parses
 /// English.
 pub(crate) fn find(actions: &Actions, text: &str) {
@@ -66,24 +53,4 @@ pub(crate) fn find(actions: &Actions, text: &str) {
     };
     let text = by_number.or_else(by_words).unwrap_or_else(|| text.to_owned());
     actions.try_to(Request::Find(text));
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_ladder_ends_at_both_ends() {
-        let [slowest, .., fastest] = Speed::LADDER;
-        assert_eq!(rung(slowest, false), slowest);
-        assert_eq!(rung(fastest, true), fastest);
-        assert_eq!(rung(rung(Speed::DEFAULT, true), false), Speed::DEFAULT);
-    }
-
-    #[test]
-    fn a_speed_between_two_rungs_goes_to_its_neighbours() {
-        let between = Speed { num: 1, den: 5 };
-        assert_eq!(rung(between, true), Speed { num: 1, den: 3 });
-        assert_eq!(rung(between, false), Speed { num: 1, den: 10 });
-    }
 }

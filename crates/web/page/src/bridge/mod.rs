@@ -21,7 +21,7 @@ use std::pin::Pin;
 use std::rc::Rc;
 
 use futures_channel::oneshot;
-use gloo::render::{AnimationFrame, request_animation_frame};
+use gloo_render::{AnimationFrame, request_animation_frame};
 use js_sys::{ArrayBuffer, Function, Reflect, Uint8Array};
 use line::Line;
 use ordered::Map;

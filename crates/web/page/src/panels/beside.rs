@@ -9,12 +9,12 @@ use crate::model::logs::{Column, columns};
 use crate::model::view_model::{Part, ViewModel};
 use crate::words::{self, EngineText};
 
-use super::cluster_view::motion::SharedMotion;
 use super::cluster_view::{ClusterDiagram, Purpose};
 use super::glyph::role_inline;
 use super::logs::Cluster;
 use super::text::{around, within};
 use super::tile::halves;
+use crate::model::cluster::motion::SharedMotion;
 
 /// Draws both runs with the same columns, if the frame has two. `point` adds what a story highlights.
 pub(crate) fn beside(

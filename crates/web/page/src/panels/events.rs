@@ -5,12 +5,12 @@
 
 use std::rc::Rc;
 
-use sim_view::timeline::{Mark, MarkKind};
 use sim_view::{LogLine, Tone};
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 use crate::actions::{self, Actions, use_actions};
+use crate::model::marks::earlier;
 use crate::panels::text::ToHtml as _;
 use crate::words;
 use web_protocol::quantity::time;
@@ -19,9 +19,6 @@ use web_protocol::{BranchView, Timeline};
 use super::position::linked;
 use super::requests::Requests;
 use super::source::{DetailLevel, source};
-
-/// Maximum number of older markers listed.
-const MARKS_MAX: usize = 100;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -99,32 +96,6 @@ fn tabs(shows_requests: &UseStateHandle<bool>) -> Html {
     }
 }
 
-/// Marks older than the events, newest first.
-fn earlier(marks: &[Mark], log: &[LogLine]) -> impl Iterator<Item = LogLine> {
-    let first = log.first().map_or(0, |line| line.event);
-    marks.iter().rev().filter(move |mark| mark.event < first).take(MARKS_MAX).map(|mark| LogLine {
-        event: mark.event,
-        at_ns: mark.at_ns,
-        node: mark.node,
-        tone: tone(mark.kind),
-        source: String::new(),
-        text: mark.text.clone(),
-    })
-}
-
-fn tone(kind: MarkKind) -> Tone {
-    match kind {
-        MarkKind::Leader => Tone::Agreed,
-        MarkKind::Crash | MarkKind::Cut | MarkKind::Violation => Tone::Broken,
-        MarkKind::Act
-        | MarkKind::Start
-        | MarkKind::Compaction
-        | MarkKind::Snapshot
-        | MarkKind::Purge
-        | MarkKind::Expiry => Tone::Plain,
-    }
-}
-
 pub(super) fn line(actions: &Actions, line: &LogLine) -> Html {
     let (kind, mark) = match line.tone {
         Tone::Plain => ("plain", "·"),
@@ -153,36 +124,5 @@ pub(super) fn line(actions: &Actions, line: &LogLine) -> Html {
                 }
             </span>
         </li>
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn marks_from_before_the_listed_events_are_listed_too() {
-        let mark = |event| Mark {
-            event,
-            at_ns: event,
-            kind: MarkKind::Crash,
-            reason: None,
-            node: None,
-            text: format!("mark {event}").into(),
-        };
-        let line = |event| LogLine {
-            source: String::new(),
-            event,
-            at_ns: event,
-            node: None,
-            tone: Tone::Plain,
-            text: format!("event {event}").into(),
-        };
-        let texts = |log: &[LogLine]| {
-            let marks = [mark(2), mark(5), mark(9)];
-            earlier(&marks, log).map(|line| line.text).collect::<Vec<_>>()
-        };
-        assert_eq!(texts(&[line(7), line(9)]), ["mark 5", "mark 2"], "newest first");
-        assert_eq!(texts(&[]), [""; 0], "nothing has happened at this moment");
     }
 }

@@ -1,6 +1,6 @@
 //! Keeps the keyboard focus when the element that has it disappears. It never moves to a button that injects a fault.
 
-use gloo::timers::callback::Timeout;
+use gloo_timers::callback::Timeout;
 use web_sys::Element;
 use yew::prelude::*;
 

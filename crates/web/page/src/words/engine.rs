@@ -367,7 +367,34 @@ pub(crate) fn banner(version: &str, pause_ns: u64) -> String {
 
 #[cfg(test)]
 mod tests {
+    use sim_view::{MessageClass, MessageView};
+
     use super::*;
+    use crate::model::cluster::motion::MessageStyle;
+    use crate::model::cluster::motion::tests::message;
+
+    #[test]
+    fn every_letter_on_the_stage_is_in_the_help() {
+        let classes = [
+            MessageClass::Vote,
+            MessageClass::Append,
+            MessageClass::AppendResponse,
+            MessageClass::Snapshot,
+            MessageClass::Heartbeat,
+            MessageClass::Proposal,
+            MessageClass::Read,
+            MessageClass::Request,
+            MessageClass::Reply,
+            MessageClass::Other,
+        ];
+        let looks =
+            classes.map(|class| MessageStyle::of(&MessageView { class, ..message(1, 0, 1) }));
+        for MessageStyle { letter, class, .. } in looks.into_iter().chain([MessageStyle::LOST]) {
+            let is_it =
+                |(shape, _, sign, _): &(&str, bool, char, _)| (*shape, *sign) == (class, letter);
+            assert!(EngineText::of(&ENGINES[0]).messages.iter().any(is_it), "{letter}");
+        }
+    }
 
     #[test]
     fn every_engine_has_its_texts() {

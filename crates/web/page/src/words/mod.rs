@@ -25,6 +25,7 @@ mod labels;
 mod layout;
 mod logs;
 mod message;
+pub(crate) mod new_cluster;
 pub(crate) mod notes;
 pub(crate) mod over_time;
 mod pictures;
@@ -453,6 +454,14 @@ mod tests {
 
     use super::*;
     use crate::model::engine::ENGINES;
+
+    #[test]
+    fn every_group_of_promises_has_a_title() {
+        for promise in sim_view::invariant::INVARIANTS {
+            let group = promise.info().group;
+            assert!(PROMISE_GROUPS.iter().any(|(known, _)| *known == group), "{group:?}");
+        }
+    }
 
     #[test]
     fn the_links_of_welcome_replay_as_their_sender_saw_them() {

@@ -68,6 +68,7 @@ impl Tab {
     }
 
     fn untouched(session: Session, shelf: MemoryStore) -> Tab {
+        sim_repair::install();
         Tab {
             kind: session.run().kind(),
             session,

@@ -1,12 +1,12 @@
 //! Generates seeded requests on twelve keys and twelve leases, including requests that a server rejects.
 
 use bytes::Bytes;
+use chacha20::ChaCha8Rng;
 use etcd::request::{
     AlarmAction, AlarmChange, AlarmKind, Compact, Compare, CompareResult, CompareTarget,
     DeleteRange, LeaseGrant, LeaseTimeToLive, Operation, Put, Range, Request, SortOrder,
     SortTarget, Txn, WatchCreate,
 };
-use rand_chacha::ChaCha8Rng;
 use rand_core::{Rng as _, SeedableRng as _};
 
 /// Members in whose name alarms are raised.

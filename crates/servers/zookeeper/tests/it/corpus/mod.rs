@@ -4,8 +4,8 @@ use std::fs::File;
 use std::io::BufReader;
 use std::path::{Path, PathBuf};
 
+use archive::{Collector, Limits};
 use files::DataFile;
-use files::archive::{Collector, Limits};
 use serde_json::Value;
 use zookeeper_datadir::DataDir;
 

@@ -15,8 +15,8 @@ mod rules;
 
 use std::collections::BTreeMap;
 
+use chacha20::ChaCha8Rng;
 use files::DataFile;
-use rand_chacha::ChaCha8Rng;
 use rand_core::{Rng as _, SeedableRng as _};
 
 use self::evidence::Evidence;

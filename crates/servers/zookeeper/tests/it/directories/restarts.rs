@@ -1,8 +1,8 @@
 //! A server that starts across a gap writes a valid snapshot of a wrong tree, which no command may prove. It is not
 //! even intact while the logs show the gap.
 
+use chacha20::ChaCha8Rng;
 use files::report::{Basis, DamageKind, Proof, Status};
-use rand_chacha::ChaCha8Rng;
 use rand_core::SeedableRng as _;
 use zookeeper::Acl;
 use zookeeper::database::{Database, Files};

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use chacha20::ChaCha8Rng;
 use disk::Unsynced;
-use rand_chacha::ChaCha8Rng;
 use rand_core::{Rng as _, SeedableRng as _};
 use zookeeper::request::{CreateMode, Request, Write};
 

@@ -19,7 +19,6 @@ mod past;
 mod print;
 pub mod process;
 mod release_bugs;
-mod repair;
 pub mod request;
 mod responses;
 mod restore;
@@ -104,7 +103,6 @@ pub(super) static ENGINE: Engine = Engine {
     write_past: Some(past::write),
     rot: rot::choose,
     newest_bit: rot::newest,
-    repair: repair::repair,
     old_files: |_, _| Vec::new(),
     find: None,
     stored_index: Some(stored::index),

@@ -76,7 +76,6 @@ pub(super) static ENGINE: Engine = Engine {
     write_past: None,
     rot: rot::choose,
     newest_bit: rot::newest,
-    repair: upkeep::repair,
     old_files: upkeep::old_files,
     find: Some(ensemble::find),
     stored_index: None,

@@ -1,26 +1,16 @@
-//! Runs the tools for real data directories on a simulated server's files.
+//! Tells an operator which of a server's files are old, and whether it needs a snapshot.
 
-use ::zookeeper::FileKind;
+use ::zookeeper::database::Files;
+use ::zookeeper::{FileKind, on_disk};
 use disk::Disk;
-use files::DataFile;
-use phrase::{Phrase, Say as _};
-use zookeeper_datadir::DataDir;
 
-use super::{DATA_DIR, LOG_DIR, Server};
-use crate::machine::Repair;
-use crate::scenario::ClusterSpec;
-
-pub(super) fn repair(_: &ClusterSpec, files: Vec<DataFile>) -> Result<Repair, Phrase> {
-    let directory = DataDir::from_files(files).map_err(|error| error.say())?;
-    let repaired = directory.repair(None).map_err(|error| error.say())?;
-    Ok(Repair { has_losses: !repaired.discarded.is_empty(), result: repaired.into() })
-}
+use super::{LOG_DIR, Server};
 
 /// Returns the names of the files that a purge deletes. A disk without a data directory has none.
 pub(super) fn old_files(disk: &Disk, snapshots: u32) -> Vec<String> {
-    let paths = DataDir::from_disk(disk, DATA_DIR)
-        .map(|directory| directory.autopurged(snapshots as usize));
-    paths.iter().flatten().filter_map(|path| path.rsplit('/').next()).map(str::to_owned).collect()
+    let files = on_disk::files(disk, LOG_DIR).unwrap_or_default();
+    let paths = Files::of(&files).autopurged(snapshots as usize);
+    paths.iter().filter_map(|path| path.rsplit('/').next()).map(str::to_owned).collect()
 }
 
 impl Server {

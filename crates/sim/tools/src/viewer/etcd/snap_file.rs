@@ -10,7 +10,7 @@ const STORE: &str = "data.data";
 const METADATA: &str = "data.metadata";
 
 pub(super) fn split(file: &DataFile) -> Split {
-    let Piece { fields, damage, length, .. } = etcd_datadir::snap_piece(file);
+    let Piece { fields, damage, length, .. } = etcd_fields::snap_piece(file);
     let field = |name: &str| fields.iter().find(|field| field.name == name);
     let part = |kind: &str, (offset, end): (u64, u64), summary: Phrase| {
         // A field around other fields would hide them in the table.

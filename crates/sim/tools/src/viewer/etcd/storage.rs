@@ -64,7 +64,7 @@ fn view(caches: &mut Caches, subject: &Subject<'_>) -> StorageView {
         &view,
         disk,
         snap_file::split,
-        etcd_datadir::masking::mask_snap,
+        etcd_fields::masking::mask_snap,
     );
     StorageView { opened_snapshot, ..view }
 }

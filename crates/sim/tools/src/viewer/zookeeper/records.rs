@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use disk::{Disk, FileId};
 use sim::view::{Content, Label, WalRow};
-use zookeeper_datadir::masking::mask_record;
+use zookeeper::masking::mask_record;
 
 use super::{Log, TxnPosition, storage};
 use crate::viewer::extents::runs;

@@ -67,7 +67,7 @@ fn view(caches: &mut Caches, subject: &Subject<'_>) -> StorageView {
         &view,
         (disk, LAYOUT.data_dir),
         split,
-        zookeeper_datadir::masking::mask_part,
+        zookeeper::masking::mask_part,
     );
     StorageView { opened_snapshot, ..view }
 }

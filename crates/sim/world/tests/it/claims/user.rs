@@ -1,6 +1,6 @@
 //! A user who presses random buttons, injects random faults, and often does not wait for an action's end.
 
-use rand_chacha::ChaCha8Rng;
+use chacha20::ChaCha8Rng;
 use rand_core::{Rng as _, SeedableRng as _};
 use sim::bugs::injected_bugs;
 use sim::console::enter;

@@ -18,8 +18,9 @@ pub(crate) fn seeds(portion: Range<u64>) -> Range<u64> {
     reference::range("SEEDS", portion)
 }
 
-/// Reads a scenario.
+/// Reads a scenario, and installs what its `repair-files` needs.
 pub(crate) fn scenario(text: &str) -> Scenario {
+    sim_repair::install();
     Scenario::parse(text).unwrap_or_else(|error| panic!("{error}"))
 }
 

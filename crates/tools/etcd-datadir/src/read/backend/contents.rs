@@ -7,12 +7,12 @@ use phrase::{Phrase, say};
 use prost::Message as _;
 
 use super::{BackendError, BackendFile};
-use crate::read::masking::masked_number;
 use bolt::Item;
 use etcd::hex::hex;
 use etcd::mvcc::store::{FINISHED_COMPACT_REVISION, SCHEDULED_COMPACT_REVISION};
 use etcd::mvcc::{Bucket, Revision};
 use etcd::proto::mvccpb::KeyValue;
+use etcd_fields::masking::masked_number;
 
 pub(crate) use etcd::restore::REVISION_END;
 /// The keys in the `meta` bucket that hold a revision: the scheduled and the finished compaction.

@@ -14,13 +14,13 @@ pub(crate) use contents::check_pair;
 pub use error::BackendError;
 
 use super::kind::SNAP_DIRECTORY;
-use crate::read::masking::masked_text;
 use crate::{DataDir, DataFile, Kind};
 use bolt::{File, Problem};
 use etcd::mvcc::{Bucket, DatabaseStatus, FileBackend, RestoreError, Rules, Store, Survey};
 use etcd::proto::leasepb::Lease;
 use etcd::proto::rpc::AlarmMember;
 use etcd::snap::DIGEST_BYTES;
+use etcd_fields::masking::masked_text;
 
 /// An open backend.
 #[derive(Debug, Clone)]

@@ -3,7 +3,6 @@
 use super::own_id;
 use crate::DataDir;
 use crate::read::kind::WAL_DIRECTORY;
-use crate::read::masking::masked_text;
 use crate::read::members::Members;
 use crate::read::request::{sets_cluster, v2_request};
 use crate::verify::advice::Cause;
@@ -13,6 +12,7 @@ use crate::verify::{FatalExit, Release, Rule};
 use etcd::membership::Cluster;
 use etcd::proto::{etcdserverpb, strict};
 use etcd::wal::SnapshotMark;
+use etcd_fields::masking::masked_text;
 
 pub(super) fn check_raft(read: &Read, snapshot: &SnapshotMark) -> Result<(), FatalExit> {
     let metadata = read.metadata.clone().unwrap_or_default();

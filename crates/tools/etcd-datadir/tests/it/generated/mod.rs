@@ -17,8 +17,8 @@ use std::fs;
 use std::ops::Range;
 use std::path::Path;
 
+use chacha20::ChaCha8Rng;
 use etcd_datadir::DataFile;
-use rand_chacha::ChaCha8Rng;
 use rand_core::{Rng as _, SeedableRng as _};
 
 use self::damage::{Damage, Stored};

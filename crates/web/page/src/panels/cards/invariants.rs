@@ -196,16 +196,3 @@ fn violation(actions: &Actions, engine: &EngineText, violation: &Violation, time
         </li>
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn every_group_of_promises_has_a_title() {
-        for promise in sim_view::invariant::INVARIANTS {
-            let group = promise.info().group;
-            assert!(words::PROMISE_GROUPS.iter().any(|(known, _)| *known == group), "{group:?}");
-        }
-    }
-}

@@ -10,8 +10,8 @@ use crate::words;
 use sim_view::Node;
 
 use super::Controls;
-use super::geometry::{Point, px};
-use super::ring::Ring;
+use crate::model::cluster::geometry::{Point, px};
+use crate::model::cluster::ring::Ring;
 
 pub(super) fn heal(actions: &Actions, ring: &Ring, controls: &Controls) -> Html {
     let button = action_button(actions, controls.possible, Action::Heal, "", words::HEAL_PARTITION);

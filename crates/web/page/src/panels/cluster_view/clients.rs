@@ -8,9 +8,9 @@ use crate::model::view_model::Part;
 use crate::panels::tile::{color_of, ems, halves, hue, short_value};
 use crate::words;
 
-use super::geometry::{Area, Extent, px};
-use super::ring::Ring;
-use super::seats::{LINE_CARD, TINY_CARD, VOTE, VOTERS_MAX};
+use crate::model::cluster::geometry::{Area, Extent, px};
+use crate::model::cluster::ring::Ring;
+use crate::model::cluster::seats::{LINE_CARD, TINY_CARD, VOTE, VOTERS_MAX};
 
 /// The smallest text that can be read from the back of a room.
 const FONT_MIN: f64 = 13.0;

@@ -7,7 +7,7 @@ use yew::prelude::*;
 
 use crate::panels::size::use_size;
 
-use super::geometry::Extent;
+use crate::model::cluster::geometry::Extent;
 
 /// A lecture room needs larger text: this makes 13 px into 16 px.
 const LECTURE: f64 = 1.24;

@@ -10,9 +10,9 @@ use yew::prelude::*;
 use crate::model::view_model::ViewModel;
 use crate::words;
 
-use super::geometry::{Area, Extent, Point, px};
 use super::labels::lines;
-use super::ring::Ring;
+use crate::model::cluster::geometry::{Area, Extent, Point, px};
+use crate::model::cluster::ring::Ring;
 
 /// The most tags in a column.
 const ROWS: u32 = 12;

@@ -15,9 +15,9 @@ use crate::model::page::PageEvent;
 use crate::panels::glyph::message_path;
 use web_protocol::Command;
 
-use super::geometry::{Extent, Point};
-use super::motion::{Flight, MessageStyle, Motion};
 use super::moving::{append, set};
+use crate::model::cluster::geometry::{Extent, Point};
+use crate::model::cluster::motion::{Flight, MessageStyle, Motion};
 
 /// A shorter flight would only flash. Flights at the default speed are longer.
 const FLASH_MS: f64 = 60.0;

@@ -8,8 +8,8 @@ use crate::model::view_model::Part;
 use crate::panels::glyph::drawn;
 use crate::words;
 
-use super::geometry::Point;
-use super::ring::Ring;
+use crate::model::cluster::geometry::Point;
+use crate::model::cluster::ring::Ring;
 
 /// Height of a line of a label.
 const LINE: f64 = 14.0;

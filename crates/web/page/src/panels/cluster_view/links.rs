@@ -8,8 +8,8 @@ use yew::prelude::*;
 use crate::actions::language::use_language;
 use crate::words;
 
-use super::geometry::{Point, px};
-use super::ring::Ring;
+use crate::model::cluster::geometry::{Point, px};
+use crate::model::cluster::ring::Ring;
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {

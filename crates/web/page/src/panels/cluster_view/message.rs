@@ -16,8 +16,8 @@ use crate::words::{self, EngineText};
 
 use super::acts::Placed;
 use super::clients::{VALUE_FONT, pill};
-use super::geometry::{Extent, Line, Point, px};
-use super::ring::Ring;
+use crate::model::cluster::geometry::{Extent, Line, Point, px};
+use crate::model::cluster::ring::Ring;
 
 /// Returns the middle of the card, which is larger if it has actions.
 fn place(ring: &Ring, has_actions: bool) -> Point {

@@ -5,17 +5,13 @@ mod clients;
 mod extent;
 mod external_clients;
 mod flights;
-mod geometry;
 mod labels;
 mod links;
 mod message;
-pub(crate) mod motion;
 mod moving;
 mod node;
 mod notes;
 mod partition;
-mod ring;
-mod seats;
 
 use std::rc::Rc;
 
@@ -32,14 +28,14 @@ use crate::model::page::PageEvent;
 use crate::model::view_model::{Part, ViewModel};
 use crate::words;
 
+use crate::model::cluster::motion::SharedMotion;
+use crate::model::cluster::ring::{Detail, Ring, Style};
+use crate::model::cluster::seats::Wanted;
 use extent::use_extent;
 use flights::picking;
 use links::Links;
-use motion::SharedMotion;
 use moving::Moving;
 use node::ServerDisc;
-use ring::{Detail, Ring, Style};
-use seats::Wanted;
 
 /// What the view is for, which decides what can be done in it.
 #[derive(Clone, PartialEq)]

@@ -6,8 +6,8 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use gloo::render::{AnimationFrame, request_animation_frame};
-use gloo::timers::callback::Timeout;
+use gloo_render::{AnimationFrame, request_animation_frame};
+use gloo_timers::callback::Timeout;
 use sim_view::{Client, ClientsView, Endpoint, NodeView, Party};
 use web_sys::{Element, MediaQueryList};
 use yew::prelude::*;
@@ -18,9 +18,9 @@ use crate::model::view_model::Part;
 use web_protocol::Playback;
 
 use super::flights::Flights;
-use super::geometry::Point;
-use super::motion::{Motion, Repaint, SharedMotion, run_out};
-use super::ring::Ring;
+use crate::model::cluster::geometry::Point;
+use crate::model::cluster::motion::{Motion, Repaint, SharedMotion, run_out};
+use crate::model::cluster::ring::Ring;
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {

@@ -12,8 +12,8 @@ use crate::panels::tile::{ems, short_value, tint};
 use crate::words::{self, EngineText};
 
 use super::clients::{VALUE_FONT, pill, pill_width};
-use super::geometry::{Point, px};
-use super::ring::Detail;
+use crate::model::cluster::geometry::{Point, px};
+use crate::model::cluster::ring::Detail;
 
 /// The server state that the disc shows. Timers are animated separately.
 #[derive(Debug, Clone, PartialEq, Eq)]

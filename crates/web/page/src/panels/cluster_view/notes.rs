@@ -6,8 +6,8 @@ use yew::prelude::*;
 use crate::model::view_model::{Part, ViewModel};
 use crate::words;
 
-use super::geometry::px;
-use super::ring::Ring;
+use crate::model::cluster::geometry::px;
+use crate::model::cluster::ring::Ring;
 
 /// Returns two short lines for each server that has such a detail.
 pub(super) fn of(scene: &ViewModel, focus: &[String]) -> Vec<(Node, [String; 2])> {

@@ -5,10 +5,10 @@ use sim_view::{ChallengeView, MOVES_MAX, MoveView, Node};
 use yew::prelude::*;
 
 use crate::actions::{Actions, browser, navigation, story, use_actions};
+use crate::model::cluster::motion::SharedMotion;
 use crate::model::page::{Page, PageEvent};
 use crate::model::story::StoryEvent;
 use crate::model::view_model::ViewModel;
-use crate::panels::cluster_view::motion::SharedMotion;
 use crate::panels::cluster_view::{ClusterDiagram, Purpose};
 use crate::panels::focus::use_kept_focus;
 use crate::panels::logs::Cluster;

@@ -9,7 +9,7 @@ mod story;
 mod welcome;
 mod workbench;
 
-use gloo::timers::callback::Timeout;
+use gloo_timers::callback::Timeout;
 use phrase::Phrase;
 use yew::prelude::*;
 
@@ -21,10 +21,10 @@ use crate::model::layout::Layout;
 use crate::model::page::{Page, Worker};
 use crate::words;
 
-use super::cluster_view::motion::SharedMotion;
 use super::play::steps::MoveProps;
 use super::text::ToHtml as _;
 use super::topbar::{self, TopBar};
+use crate::model::cluster::motion::SharedMotion;
 
 /// Draws the page's layout, and returns its name in the style sheets.
 pub(crate) fn draw(actions: &Actions, page: &Page, motion: &SharedMotion) -> (&'static str, Html) {

@@ -1,6 +1,6 @@
 //! Welcome: a live cluster with one automatic write, buttons that crash and restart servers, and the entry points.
 
-use gloo::timers::callback::Timeout;
+use gloo_timers::callback::Timeout;
 use phrase::Text;
 use sim_view::{Ending, Node};
 use yew::prelude::*;
@@ -8,11 +8,11 @@ use yew::prelude::*;
 use crate::actions::table::{Action, Possible};
 use crate::actions::{Actions, use_actions};
 use crate::model::address::Address;
+use crate::model::cluster::motion::SharedMotion;
 use crate::model::page::Page;
 use crate::model::scenarios::featured;
 use crate::model::situation::Situation;
 use crate::model::view_model::ViewModel;
-use crate::panels::cluster_view::motion::SharedMotion;
 use crate::panels::cluster_view::{ClusterDiagram, Purpose};
 use crate::panels::glyph::drawn;
 use crate::panels::menu::action_button;

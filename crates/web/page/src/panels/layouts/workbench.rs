@@ -4,9 +4,9 @@ use yew::prelude::*;
 
 use crate::actions::Actions;
 use crate::actions::table::Possible;
+use crate::model::cluster::motion::SharedMotion;
 use crate::model::following::View;
 use crate::model::page::Page;
-use crate::panels::cluster_view::motion::SharedMotion;
 use crate::panels::cluster_view::{ClusterDiagram, Controls, Purpose};
 use crate::panels::drawers::{drawer, foot};
 use crate::panels::notices::notices;

@@ -13,9 +13,9 @@ use crate::actions::{Actions, use_actions};
 use crate::model::over_time::plot::share;
 use crate::model::over_time::{Chart, Choice};
 use crate::model::page::PageEvent;
+use crate::model::time_scale::labels;
 use crate::panels::size::use_size;
 use crate::panels::text::{button, option};
-use crate::panels::time_scale::labels;
 use crate::words::quantity::count;
 use crate::words::{branch_name, over_time as words};
 

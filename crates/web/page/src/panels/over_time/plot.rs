@@ -9,8 +9,8 @@ use crate::actions::language::use_language;
 use crate::model::over_time::Chart;
 use crate::model::over_time::lanes::{Lane, sizes_at};
 use crate::model::over_time::plot::{Curve, Scale};
+use crate::model::time_scale::labels;
 use crate::panels::size::use_size;
-use crate::panels::time_scale::labels;
 use crate::words::over_time as words;
 
 /// The height of a line of text, and an upper bound for the width of a Latin letter.

@@ -129,7 +129,7 @@ fn Unfold(&UnfoldProps { is_folded }: &UnfoldProps) -> Html {
         if let Some((before, now)) =
             tapped_at.take().and_then(|before| Some((before, top(button)?)))
         {
-            gloo::utils::window().scroll_by_with_x_and_y(0.0, now - before);
+            gloo_utils::window().scroll_by_with_x_and_y(0.0, now - before);
         }
     });
     html! {

@@ -4,7 +4,7 @@
 
 use std::rc::Rc;
 
-use gloo::timers::callback::Timeout;
+use gloo_timers::callback::Timeout;
 use phrase::{Phrase, Say as _, Text};
 use sim_view::Node;
 use wasm_bindgen::JsCast;
@@ -17,6 +17,7 @@ use crate::model::card::Card;
 use crate::model::completion;
 use crate::model::draft::{Draft, Saved};
 use crate::model::page::PageEvent;
+use crate::model::scenario_text;
 use crate::panels::text::ToHtml as _;
 use crate::words;
 use web_protocol::{Answer, Command, Refusal, Request, Source, Usage};
@@ -171,7 +172,7 @@ fn Replacements(props: &ReplacementsProps) -> Html {
 
 /// Stores the text as the draft, and updates the completions for the caret's line.
 fn wrote(actions: &Actions, area: &HtmlTextAreaElement, typed: &UseStateHandle<String>) {
-    typed.set(caret::command(&caret::before(area)).to_owned());
+    typed.set(scenario_text::command(&caret::before(area)).to_owned());
     draft::save(actions, &area.value());
 }
 
@@ -183,7 +184,7 @@ fn insert(
     offer: &str,
 ) {
     let (before, text) = (caret::before(area), area.value());
-    let start = before.len() - caret::command(&before).len();
+    let start = before.len() - scenario_text::command(&before).len();
     let written = format!("{}{}", &before[..start], completion::complete(&before[start..], offer));
     area.set_value(&format!("{written}{}", &text[before.len()..]));
     caret::select(area, written.len()..written.len());
@@ -215,13 +216,13 @@ fn run(
                 actions.dispatch(PageEvent::DraftInWorkbench);
                 if !to_here {
                     actions.send(Command::Play { speed: None });
-                } else if let Some(text) = caret::time(&text, &before) {
+                } else if let Some(text) = scenario_text::time(&text, &before) {
                     actions.try_to(Request::Find(text));
                 }
             }
             Err(why) => {
                 if let Refusal::Syntax { line, column, .. } = &why {
-                    caret::select(&area, caret::word_at(&text, *line, *column));
+                    caret::select(&area, scenario_text::word_at(&text, *line, *column));
                 }
                 refusal.set(Some(why.say()));
             }

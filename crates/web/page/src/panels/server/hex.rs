@@ -5,6 +5,7 @@ use yew::prelude::*;
 
 use crate::actions::language::use_language;
 use crate::model::fields::SECTOR_BYTES;
+use crate::model::hex::{field_at, printable};
 use crate::panels::text::ToHtml as _;
 use crate::words;
 
@@ -94,13 +95,6 @@ fn moving(piece: &Piece, pick: Option<(u64, Callback<u64>)>) -> Option<Callback<
             pick.emit(next);
         }
     }))
-}
-
-/// The innermost field that a byte belongs to.
-fn field_at(fields: &[Field], byte: u64) -> Option<usize> {
-    let holds = |field: &Field| (field.start..field.end).contains(&byte);
-    let held = fields.iter().enumerate().filter(|(_, field)| holds(field));
-    held.min_by_key(|(_, field)| field.end - field.start).map(|(n, _)| n)
 }
 
 #[derive(Properties, PartialEq)]
@@ -201,11 +195,6 @@ fn digits(byte: u8) -> String {
     format!("{byte:02x}")
 }
 
-fn printable(byte: u8) -> String {
-    let shown = if byte.is_ascii_graphic() || byte == b' ' { char::from(byte) } else { '·' };
-    shown.to_string()
-}
-
 #[derive(Properties, PartialEq)]
 struct FieldsProps {
     #[prop_or_default]
@@ -252,30 +241,5 @@ pub(crate) fn crc(ok: bool) -> Html {
         html! { <span class="crc-ok" title={words::CRC_FITS.spoken()}>{ "✓" }</span> }
     } else {
         html! { <span class="crc-bad" title={words::CRC_WRONG.spoken()}>{ "✗" }</span> }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn field(start: u64, end: u64) -> Field {
-        Field::new("", start..end)
-    }
-
-    #[test]
-    fn a_byte_belongs_to_its_innermost_field() {
-        let fields = [field(0, 8), field(8, 30), field(12, 20)];
-        assert_eq!(field_at(&fields, 3), Some(0));
-        assert_eq!(field_at(&fields, 9), Some(1));
-        assert_eq!(field_at(&fields, 12), Some(2));
-        assert_eq!(field_at(&fields, 30), None, "padding has no name");
-    }
-
-    #[test]
-    fn bytes_that_are_not_text_are_dots() {
-        assert_eq!(printable(b'h'), "h");
-        assert_eq!(printable(0), "·");
-        assert_eq!(printable(0xff), "·");
     }
 }

@@ -5,8 +5,8 @@
 use std::ops::Range;
 
 use bolt::{File, Reached};
-use etcd_datadir::masking::mask_page;
-use etcd_datadir::page_piece;
+use etcd_fields::masking::mask_page;
+use etcd_fields::page_piece;
 use files::report::{Piece, overlap};
 use phrase::{Say as _, say};
 use sim::view::{OpenedPage, PagePick};

@@ -17,7 +17,7 @@ use etcd::proto::LoggedRequest;
 use etcd::proto::{raftpb, walpb};
 use etcd::snap::SnapName;
 use etcd::wal::{Frame, FrameError, RecordKind, Segment, SegmentName, frame_at, record_fields};
-use etcd_datadir::masking::mask_record;
+use etcd_fields::masking::mask_record;
 use files::report::Piece;
 use prost::Message as _;
 use sim::base::Node;

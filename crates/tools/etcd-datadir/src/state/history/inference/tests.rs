@@ -1,8 +1,8 @@
 //! Runs random workloads through the state machine, cuts the log, compacts the store, and compares the inferred versions
 //! with what really happened.
 
+use chacha20::ChaCha8Rng;
 use prost::Message as _;
-use rand_chacha::ChaCha8Rng;
 use rand_core::{Rng as _, SeedableRng as _};
 
 use super::*;

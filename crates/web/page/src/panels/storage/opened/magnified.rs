@@ -10,7 +10,8 @@ use crate::panels::text::{ToHtml as _, within};
 use crate::panels::tile::code;
 use crate::words::{disk, inside};
 
-use super::files::{self, WIDTH};
+use super::files;
+use crate::model::log_bar::WIDTH;
 
 /// The least width of a magnified record, in ems.
 const RECORD_EMS: f64 = 9.0;

@@ -39,7 +39,7 @@ pub fn mask_record(piece: &mut Piece, frame: &Frame, is_intact: bool) -> Option<
 }
 
 /// Whether a damaged record seems to have a secret, which the damage may have moved into any field.
-pub(crate) fn has_secret(frame: &Frame) -> bool {
+pub fn has_secret(frame: &Frame) -> bool {
     !in_log(&frame.body, 0).is_empty()
 }
 

@@ -316,10 +316,8 @@ fn nanoseconds(time: u64) -> f64 {
 }
 
 #[cfg(test)]
-mod tests {
+pub(crate) mod tests {
     use super::*;
-    use crate::model::engine::ENGINES;
-    use crate::words::EngineText;
     use sim_view::Node;
     use web_protocol::Speed;
 
@@ -329,7 +327,7 @@ mod tests {
         Playback { playing: true, speed: Speed { num: 1, den: 10 }, ..Playback::default() }
     }
 
-    fn message(id: u64, sent_ns: u64, arrives_ns: u64) -> MessageView {
+    pub(crate) fn message(id: u64, sent_ns: u64, arrives_ns: u64) -> MessageView {
         MessageView {
             id,
             from: Endpoint::Node(Node(1)),
@@ -348,29 +346,6 @@ mod tests {
 
     fn cluster(now_ns: u64, messages: Vec<MessageView>) -> ClusterView {
         ClusterView { now_ns, messages, ..ClusterView::default() }
-    }
-
-    #[test]
-    fn every_letter_on_the_stage_is_in_the_help() {
-        let classes = [
-            MessageClass::Vote,
-            MessageClass::Append,
-            MessageClass::AppendResponse,
-            MessageClass::Snapshot,
-            MessageClass::Heartbeat,
-            MessageClass::Proposal,
-            MessageClass::Read,
-            MessageClass::Request,
-            MessageClass::Reply,
-            MessageClass::Other,
-        ];
-        let looks =
-            classes.map(|class| MessageStyle::of(&MessageView { class, ..message(1, 0, 1) }));
-        for MessageStyle { letter, class, .. } in looks.into_iter().chain([MessageStyle::LOST]) {
-            let is_it =
-                |(shape, _, sign, _): &(&str, bool, char, _)| (*shape, *sign) == (class, letter);
-            assert!(EngineText::of(&ENGINES[0]).messages.iter().any(is_it), "{letter}");
-        }
     }
 
     #[test]

@@ -16,11 +16,11 @@ const REACH: f64 = 100.0;
 const CARD: Extent = Extent { width: 128.0, height: 66.0 };
 const SMALL_CARD: Extent = Extent { width: 102.0, height: 56.0 };
 /// A card that has room only for the reply.
-pub(super) const TINY_CARD: Extent = Extent { width: 78.0, height: 22.0 };
+pub(crate) const TINY_CARD: Extent = Extent { width: 78.0, height: 22.0 };
 /// A card below the client bar, with the client's name and the reply in one line.
-pub(super) const LINE_CARD: Extent = Extent { width: 148.0, height: 24.0 };
+pub(crate) const LINE_CARD: Extent = Extent { width: 148.0, height: 24.0 };
 /// The size of one vote.
-pub(super) const VOTE: Extent = Extent { width: 40.0, height: 20.0 };
+pub(crate) const VOTE: Extent = Extent { width: 40.0, height: 20.0 };
 /// The room for "1 of 3 pre-votes".
 const TALLY_WIDTH: f64 = 116.0;
 /// The size of a note beside a server.
@@ -32,26 +32,26 @@ const HEAL: Extent = Extent { width: 150.0, height: 30.0 };
 /// A partition with more sides has no labels.
 const SIDES_MAX: usize = 3;
 /// With more voters, only the count is drawn.
-pub(super) const VOTERS_MAX: usize = 5;
+pub(crate) const VOTERS_MAX: usize = 5;
 
 /// What needs a place.
 #[derive(Debug, Clone, Default, PartialEq)]
-pub(super) struct Wanted {
+pub(crate) struct Wanted {
     /// The clients, each with its server if it has only one.
-    pub(super) clients: Vec<(Client, Option<Node>)>,
+    pub(crate) clients: Vec<(Client, Option<Node>)>,
     /// The candidates, each with its number of voters.
-    pub(super) tallies: Vec<(Node, usize)>,
+    pub(crate) tallies: Vec<(Node, usize)>,
     /// The servers that have a note.
-    pub(super) notes: Vec<Node>,
+    pub(crate) notes: Vec<Node>,
     /// The sides of a partition that get a label.
-    pub(super) sides: Vec<Vec<Node>>,
+    pub(crate) sides: Vec<Vec<Node>>,
     /// Whether the client bar is above the picture. The console's card then hangs from it.
-    pub(super) has_client_bar: bool,
+    pub(crate) has_client_bar: bool,
 }
 
 impl Ring {
     /// Places everything that is wanted. What comes first keeps its place when more is added.
-    pub(super) fn seat_all(mut self, wanted: &Wanted) -> Ring {
+    pub(crate) fn seat_all(mut self, wanted: &Wanted) -> Ring {
         for &(client, server) in &wanted.clients {
             let area = self.seat_client(server, wanted.has_client_bar && client == Client::Console);
             self.cards.push((client, area));
@@ -131,7 +131,7 @@ impl Ring {
     }
 
     /// Finds a place on the partition's line for the button that heals it.
-    pub(super) fn on_wall(&self) -> Option<Point> {
+    pub(crate) fn on_wall(&self) -> Option<Point> {
         let center = self.center();
         let points = self.walls.iter().flat_map(|wall| {
             let steps =
@@ -144,12 +144,12 @@ impl Ring {
     }
 
     /// Returns the place of the selected message's card: the middle, or the free place nearest to it.
-    pub(super) fn middle(&self, size: Extent) -> Area {
+    pub(crate) fn middle(&self, size: Extent) -> Area {
         self.best(None, self.grid(size).chain([Area::new(self.center(), size)]), self.center())
     }
 
     /// Returns the place of the label that asks for a click on a server.
-    pub(super) fn tip(&self, server: Node) -> Point {
+    pub(crate) fn tip(&self, server: Node) -> Point {
         let place = self.places.get(server.index()).copied().unwrap_or_default();
         let side = if place.x > self.stage.width / 2.0 + 1.0 { -1.0 } else { 1.0 };
         let goal = Point { x: place.x + side * 400.0, ..place };
@@ -302,7 +302,7 @@ fn with_margin(Area { middle, extent }: Area) -> Area {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::panels::cluster_view::ring::Style;
+    use crate::model::cluster::ring::Style;
 
     const STAGES: [Extent; 4] = [
         Extent { width: 720.0, height: 760.0 },

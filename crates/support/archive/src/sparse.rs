@@ -3,7 +3,7 @@
 //! Each chunk has its own allocation. A growing buffer would need up to three times its contents while it moves, which
 //! defeats the memory limit. A failed allocation is an error, not an abort.
 
-use crate::{DataFile, PageSource, Paged};
+use files::{DataFile, PageSource, Paged};
 
 /// Why a file does not fit in memory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

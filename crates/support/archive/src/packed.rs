@@ -6,7 +6,7 @@ use std::io::{BufReader, Read};
 use flate2::read::{DeflateDecoder, MultiGzDecoder};
 
 use super::{ArchiveError, Collector, Format, is_age};
-use crate::DataFile;
+use files::DataFile;
 
 /// The number of compressed bytes that is enough to decode the start of the contents.
 pub const PACKED_HEAD_BYTES: u64 = 4096;

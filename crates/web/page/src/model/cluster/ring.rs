@@ -70,18 +70,18 @@ pub(crate) struct Ring {
     /// What fits below the discs.
     pub(crate) detail: Detail,
     /// For each server, whether its labels are above its disc.
-    pub(super) is_above: Vec<bool>,
+    pub(crate) is_above: Vec<bool>,
     /// The lines between the sides of a partition.
-    pub(super) walls: Vec<Line>,
-    pub(super) stage: Extent,
+    pub(crate) walls: Vec<Line>,
+    pub(crate) stage: Extent,
     /// The places of the clients' cards.
-    pub(super) cards: Vec<(Client, Area)>,
+    pub(crate) cards: Vec<(Client, Area)>,
     /// The places of the candidates' votes.
-    pub(super) tallies: Vec<(Node, Area)>,
+    pub(crate) tallies: Vec<(Node, Area)>,
     /// The places of the notes that a story's step adds to servers.
-    pub(super) notes: Vec<(Node, Area)>,
+    pub(crate) notes: Vec<(Node, Area)>,
     /// The places of the labels of a partition's sides, each with the position of its group.
-    pub(super) sides: Vec<(usize, Area)>,
+    pub(crate) sides: Vec<(usize, Area)>,
 }
 
 /// A narrower view puts the toolbar at the bottom.
@@ -108,7 +108,7 @@ const SEAT: Extent = Extent { width: 92.0, height: 42.0 };
 
 impl Ring {
     /// Whether several servers share a view that is both narrow and flat.
-    pub(super) fn is_phone_row(&self) -> bool {
+    pub(crate) fn is_phone_row(&self) -> bool {
         self.places.len() > 1 && self.stage.width < NARROW && self.stage.height < FLAT
     }
 
@@ -209,18 +209,18 @@ impl Ring {
     }
 
     /// Returns whether nothing that has a place overlaps an area.
-    pub(super) fn is_clear_of(&self, area: Area) -> bool {
+    pub(crate) fn is_clear_of(&self, area: Area) -> bool {
         self.misses_servers(area) && self.misses_seats(area)
     }
 
-    pub(super) fn misses_seats(&self, area: Area) -> bool {
+    pub(crate) fn misses_seats(&self, area: Area) -> bool {
         let beside = self.tallies.iter().chain(&self.notes).map(|(_, area)| area);
         let cards = self.cards.iter().map(|(_, card)| card);
         let mut seats = cards.chain(beside).chain(self.sides.iter().map(|(_, label)| label));
         !seats.any(|seat| seat.overlaps(area))
     }
 
-    pub(super) fn misses_servers(&self, area: Area) -> bool {
+    pub(crate) fn misses_servers(&self, area: Area) -> bool {
         !(0..self.places.len()).any(|server| self.covers(server, area))
     }
 
@@ -242,24 +242,24 @@ impl Ring {
     }
 
     /// Converts a point into fractions of the view's width and height.
-    pub(super) fn share(&self, at: Point) -> Point {
+    pub(crate) fn share(&self, at: Point) -> Point {
         Point { x: at.x / self.stage.width, y: at.y / self.stage.height }
     }
 
     /// Returns the point in the middle of all servers.
-    pub(super) fn center(&self) -> Point {
+    pub(crate) fn center(&self) -> Point {
         let add = |sum: Point, place: &Point| Point { x: sum.x + place.x, y: sum.y + place.y };
         let sum = self.places.iter().fold(Point::default(), add);
         Point::default().towards(sum, 1.0 / real(self.places.len().max(1)))
     }
 
     /// Whether a line of the partition runs between two points.
-    pub(super) fn is_walled_off(&self, from: Point, to: Point) -> bool {
+    pub(crate) fn is_walled_off(&self, from: Point, to: Point) -> bool {
         self.walls.iter().any(|wall| wall.crosses(Line { from, to }))
     }
 
     /// Returns the place of a client's card.
-    pub(super) fn card(&self, client: Client) -> Option<Area> {
+    pub(crate) fn card(&self, client: Client) -> Option<Area> {
         self.cards.iter().find(|(own, _)| *own == client).map(|(_, area)| *area)
     }
 
@@ -316,7 +316,7 @@ impl Ring {
     }
 
     /// The place on a card's edge that faces a point.
-    pub(super) fn edge(card: Area, towards: Point) -> Point {
+    pub(crate) fn edge(card: Area, towards: Point) -> Point {
         let share = |half: f64, way: f64| (half + 3.0) / way.abs().max(1e-6);
         let across = share(card.extent.width / 2.0, towards.x - card.middle.x);
         card.middle.towards(
@@ -326,7 +326,7 @@ impl Ring {
     }
 
     /// Where a message starts and ends. A client without a card is at the corner.
-    pub(super) fn way(&self, from: Party, to: Party) -> Option<(Point, Point)> {
+    pub(crate) fn way(&self, from: Party, to: Party) -> Option<(Point, Point)> {
         let client = |client, server: Node| {
             let card = self.card(client).unwrap_or(Area::new(self.guest(0, false), TAG));
             let place = *self.places.get(server.index())?;

@@ -1,12 +1,13 @@
-//! Runs `quorarium repair` on a simulated server's files, for the release that the cluster runs.
+//! Runs `repair` and `verify` on a simulated etcd server's files, for the release that the cluster runs.
 
 use ::etcd::wal::{SEGMENT_BYTES, SegmentName};
-use etcd_datadir::{DataDir, Release};
+use disk::Disk;
+use etcd_datadir::{DataDir, Release, Verdict};
 use files::DataFile;
 use phrase::{Phrase, Say as _};
-
-use crate::machine::Repair;
-use crate::scenario::ClusterSpec;
+use sim_core::engine::etcd::DATA_DIR;
+use sim_core::machine::Repair;
+use sim_core::scenario::ClusterSpec;
 
 pub(super) fn repair(spec: &ClusterSpec, files: Vec<DataFile>) -> Result<Repair, Phrase> {
     let release =
@@ -31,4 +32,10 @@ fn fit_segment(file: &mut DataFile, segment_bytes: u64) {
         return;
     };
     *file = DataFile::new(&file.path, records.clone(), segment_bytes.max(records.len() as u64));
+}
+
+pub(super) fn real_server_starts(spec: &ClusterSpec, disk: &Disk) -> bool {
+    let release = spec.engine.etcd().version.to_string().parse().ok();
+    DataDir::from_disk(disk, DATA_DIR)
+        .is_ok_and(|directory| directory.verify(release).verdict != Verdict::Refuses)
 }

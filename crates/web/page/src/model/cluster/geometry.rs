@@ -25,21 +25,21 @@ impl Point {
 
 /// A straight line between two points.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub(super) struct Line {
-    pub(super) from: Point,
-    pub(super) to: Point,
+pub(crate) struct Line {
+    pub(crate) from: Point,
+    pub(crate) to: Point,
 }
 
 impl Line {
     /// Returns the line with a length added before its start and after its end.
-    pub(super) fn extended(self, before: f64, after: f64) -> Line {
+    pub(crate) fn extended(self, before: f64, after: f64) -> Line {
         let Line { from, to } = self;
         let length = from.distance(to).max(1e-6);
         Line { from: from.towards(to, -before / length), to: to.towards(from, -after / length) }
     }
 
     /// Returns the line moved to its right.
-    pub(super) fn shifted(self, by: f64) -> Line {
+    pub(crate) fn shifted(self, by: f64) -> Line {
         let Line { from, to } = self;
         let share = by / from.distance(to).max(1e-6);
         let shift = |at: Point| Point {
@@ -49,14 +49,14 @@ impl Line {
         Line { from: shift(from), to: shift(to) }
     }
 
-    pub(super) fn distance(self, at: Point) -> f64 {
+    pub(crate) fn distance(self, at: Point) -> f64 {
         let Line { from, to } = self;
         let along = (at.x - from.x) * (to.x - from.x) + (at.y - from.y) * (to.y - from.y);
         at.distance(from.towards(to, (along / from.distance(to).powi(2).max(1e-6)).clamp(0.0, 1.0)))
     }
 
     /// Whether two lines cross or touch.
-    pub(super) fn crosses(self, other: Line) -> bool {
+    pub(crate) fn crosses(self, other: Line) -> bool {
         let parts = |Line { from, to }: Line, ends: Line| {
             let side =
                 |at: Point| (to.x - from.x) * (at.y - from.y) - (to.y - from.y) * (at.x - from.x);
@@ -76,7 +76,7 @@ pub(crate) struct Extent {
 
 impl Extent {
     /// Returns the `viewBox` of a picture of this size.
-    pub(super) fn view_box(self) -> String {
+    pub(crate) fn view_box(self) -> String {
         format!("0 0 {} {}", self.width, self.height)
     }
 }
@@ -89,30 +89,30 @@ impl Default for Extent {
 
 /// A rectangle in the cluster view.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub(super) struct Area {
-    pub(super) middle: Point,
-    pub(super) extent: Extent,
+pub(crate) struct Area {
+    pub(crate) middle: Point,
+    pub(crate) extent: Extent,
 }
 
 impl Area {
-    pub(super) fn new(middle: Point, extent: Extent) -> Area {
+    pub(crate) fn new(middle: Point, extent: Extent) -> Area {
         Area { middle, extent }
     }
 
-    pub(super) fn between(left: f64, top: f64, right: f64, bottom: f64) -> Area {
+    pub(crate) fn between(left: f64, top: f64, right: f64, bottom: f64) -> Area {
         let middle = Point { x: left.midpoint(right), y: top.midpoint(bottom) };
         Area::new(middle, Extent { width: right - left, height: bottom - top })
     }
 
     /// The upper left corner.
-    pub(super) fn corner(self) -> Point {
+    pub(crate) fn corner(self) -> Point {
         Point {
             x: self.middle.x - self.extent.width / 2.0,
             y: self.middle.y - self.extent.height / 2.0,
         }
     }
 
-    pub(super) fn diagonals(self) -> [Line; 2] {
+    pub(crate) fn diagonals(self) -> [Line; 2] {
         let (Point { x, y }, Extent { width, height }) = (self.corner(), self.extent);
         [(y, y + height), (y + height, y)].map(|(left, right)| Line {
             from: Point { x, y: left },
@@ -121,14 +121,14 @@ impl Area {
     }
 
     /// Returns the distance from the rectangle to a point outside it.
-    pub(super) fn distance(self, from: Point) -> f64 {
+    pub(crate) fn distance(self, from: Point) -> f64 {
         let across = (from.x - self.middle.x).abs() - self.extent.width / 2.0;
         let down = (from.y - self.middle.y).abs() - self.extent.height / 2.0;
         Point::default().distance(Point { x: across.max(0.0), y: down.max(0.0) })
     }
 
     /// Moves another rectangle until it is inside this one, with a small margin.
-    pub(super) fn clamp(self, other: Area) -> Area {
+    pub(crate) fn clamp(self, other: Area) -> Area {
         let within = |at: f64, middle: f64, room: f64| {
             at.clamp(middle - (room / 2.0 - 3.0).max(0.0), middle + (room / 2.0 - 3.0).max(0.0))
         };
@@ -137,7 +137,7 @@ impl Area {
         Area::new(Point { x, y }, other.extent)
     }
 
-    pub(super) fn overlaps(self, other: Area) -> bool {
+    pub(crate) fn overlaps(self, other: Area) -> bool {
         let (one, two) = (self.extent, other.extent);
         (self.middle.x - other.middle.x).abs() < one.width.midpoint(two.width)
             && (self.middle.y - other.middle.y).abs() < one.height.midpoint(two.height)
@@ -145,7 +145,7 @@ impl Area {
 }
 
 /// Returns evenly spaced points on an ellipse with these semi-axes, clockwise from the top.
-pub(super) fn around(servers: usize, across: f64, down: f64) -> Vec<Point> {
+pub(crate) fn around(servers: usize, across: f64, down: f64) -> Vec<Point> {
     const STEPS: u32 = 90;
     let point = |step: u32| {
         let (x, y) = cosine_and_sine(f64::from(step) / f64::from(STEPS) * TAU - FRAC_PI_2);
@@ -165,11 +165,11 @@ pub(super) fn around(servers: usize, across: f64, down: f64) -> Vec<Point> {
 }
 
 /// Formats a length for an SVG attribute.
-pub(super) fn px(length: f64) -> String {
+pub(crate) fn px(length: f64) -> String {
     format!("{length:.1}")
 }
 
-pub(super) fn real(count: usize) -> f64 {
+pub(crate) fn real(count: usize) -> f64 {
     f64::from(u32::try_from(count).unwrap_or(u32::MAX))
 }
 

@@ -7,7 +7,7 @@ use flate2::write::GzEncoder;
 use ordered::Set;
 use tar::{EntryType, Header};
 
-use crate::DataFile;
+use files::DataFile;
 
 /// Writes `files` under `folder`, with the owner-only permissions that servers use. `modified` is in seconds since the
 /// Unix epoch.

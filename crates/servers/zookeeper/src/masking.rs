@@ -6,11 +6,10 @@ use std::ops::Range;
 
 use files::DataFile;
 use files::report::{HIDDEN, Piece, overlap, wrong_bytes};
-use zookeeper::Acl;
-use zookeeper::txn::{Create, Txn};
-use zookeeper::txnlog::Record;
 
-use crate::LogRecord;
+use crate::Acl;
+use crate::txn::{Create, Txn};
+use crate::txnlog::Record;
 
 /// The scheme with its length, and the high bytes of the length of the ID.
 const DIGEST_START: &[u8] = b"\0\0\0\x06digest\0\0";
@@ -27,21 +26,12 @@ pub fn mask_acl(acl: &mut [Acl]) {
     }
 }
 
-fn mask_txn(txn: &mut Txn) {
+/// Replaces the hashes in all ACLs of a transaction.
+pub fn mask_txn(txn: &mut Txn) {
     if let Txn::Create(Create { acl: Some(acl), .. }) | Txn::SetAcl { acl: Some(acl), .. } = txn {
         mask_acl(acl);
     } else if let Txn::Multi(operations) = txn {
         operations.iter_mut().for_each(mask_txn);
-    }
-}
-
-impl LogRecord {
-    /// Describes a record without its password hashes.
-    pub fn masked(mut record: Record<'_>) -> LogRecord {
-        if let Ok(logged) = &mut record.what {
-            mask_txn(&mut logged.txn);
-        }
-        LogRecord::from(record)
     }
 }
 
@@ -55,7 +45,7 @@ pub fn mask_record(piece: &mut Piece, record: &Record<'_>) {
     let mut txn = logged.txn.clone();
     mask_txn(&mut txn);
     if txn != logged.txn {
-        piece.summary = crate::log_record::shortened(txn.to_string());
+        piece.summary = txn.summary();
     }
 }
 

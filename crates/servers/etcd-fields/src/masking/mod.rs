@@ -10,8 +10,7 @@ mod pieces;
 mod search;
 
 pub use files::report::HIDDEN;
-pub(crate) use pieces::has_secret;
-pub use pieces::{mask_page, mask_record, mask_snap};
+pub use pieces::{has_secret, mask_page, mask_record, mask_snap};
 pub use search::secrets_in_file;
 
 use std::borrow::Cow;
@@ -58,7 +57,7 @@ pub fn text_may_be_secret(key: &str, value: &str) -> bool {
 }
 
 /// Cuts a key or name that includes a value, as after damage to a protobuf tag or length.
-pub(crate) fn without_value(name: &[u8]) -> &[u8] {
+pub fn without_value(name: &[u8]) -> &[u8] {
     // This runs for every revision of a database, and nearly all keys are plain text.
     if !name.iter().any(|byte| byte.is_ascii_control() || matches!(byte, b'{' | b'$')) {
         return name;
@@ -72,7 +71,7 @@ pub(crate) fn without_value(name: &[u8]) -> &[u8] {
 
 /// Returns the key to show for a row of the bucket `key`. One flipped bit turns the tag of the value into a second key
 /// field, which replaces the first when the row is decoded. The row of a Secret keeps its first key.
-pub(crate) fn key_of_row<'a>(row: &'a [u8], decoded: &'a [u8]) -> &'a [u8] {
+pub fn key_of_row<'a>(row: &'a [u8], decoded: &'a [u8]) -> &'a [u8] {
     let first = lent(row, KEY_TAG).map(|(first, _)| first);
     first.filter(|first| *first != decoded && may_be_secret(first, b"")).unwrap_or(decoded)
 }
@@ -84,14 +83,14 @@ pub fn masked_name(name: &[u8]) -> Cow<'_, [u8]> {
 }
 
 /// Like [`masked_name`], for a name or version that is shown as text. A wrong size can extend it over whole pages.
-pub(crate) fn masked_text(name: &[u8]) -> String {
+pub fn masked_text(name: &[u8]) -> String {
     String::from_utf8_lossy(&masked_name(name)).into_owned()
 }
 
 /// Formats in hexadecimal what should be a revision or a counter. If its element is damaged, the bytes may come from
 /// any value on the page. They are shown only if they start like a big-endian counter, with at most one wrong byte.
 #[expect(clippy::naive_bytecount, reason = "four bytes")]
-pub(crate) fn masked_number(bytes: &[u8]) -> String {
+pub fn masked_number(bytes: &[u8]) -> String {
     let is_number = bytes.len() < 4 || bytes[..4].iter().filter(|byte| **byte == 0).count() >= 3;
     let shown = if is_number { bytes.len().min(REVISION_BYTES) } else { 0 };
     let rest = if shown < bytes.len() { HIDDEN } else { "" };
@@ -99,7 +98,7 @@ pub(crate) fn masked_number(bytes: &[u8]) -> String {
 }
 
 /// Replaces the Secrets, passwords and tokens in a request. Returns the bytes that it has removed.
-pub(crate) fn mask_request(request: &mut LoggedRequest) -> Vec<Bytes> {
+pub fn mask_request(request: &mut LoggedRequest) -> Vec<Bytes> {
     let mut removed = Vec::new();
     match request {
         LoggedRequest::Empty => {}

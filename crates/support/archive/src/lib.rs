@@ -9,7 +9,7 @@
 //!
 //! Folders are dropped, except an empty `version-2`: see [`Collector::add_folder`].
 //!
-//! This module does not access a file system. The CLI adds files with [`Collector::add`], and the web app passes
+//! This crate does not access a file system. The CLI adds files with [`Collector::add`], and the web app passes
 //! dropped files to [`read`]. [`write()`] creates an archive.
 
 mod error;
@@ -21,6 +21,7 @@ mod write;
 use std::cell::Cell;
 use std::io::{self, BufReader, Cursor, Read, Seek};
 
+use files::{DataFile, FILES_MAX};
 use flate2::read::MultiGzDecoder;
 use ordered::SharedMap;
 use phrase::{Phrase, Text, say, text};
@@ -32,14 +33,10 @@ use pax_sparse::Holes;
 use sparse::{Full, Sparse};
 pub use write::write;
 
-use crate::DataFile;
-
 /// Maximum total size of all files, including holes.
 pub const TOTAL_BYTES_MAX: u64 = 4 << 30;
 /// Maximum bytes kept in memory. Holes do not count.
 pub const KEPT_BYTES_MAX: usize = 1 << 30;
-/// Maximum number of files and directories.
-pub const FILES_MAX: usize = 20_000;
 
 /// Resource limits for reading an archive.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
