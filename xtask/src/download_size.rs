@@ -49,7 +49,7 @@ fn check_sizes(folder: &str, files: &[(String, u64)]) -> Result<(), Failure> {
     }
     let limited = [
         ("first visit", page + worker + rest, FIRST_VISIT),
-        ("reader", size_of("reader")?, ON_DEMAND),
+        ("directory_viewer", size_of("directory_viewer")?, ON_DEMAND),
         ("decoder", size_of("decoder")?, ON_DEMAND),
     ];
     let mut over = Vec::new();
@@ -69,7 +69,7 @@ fn is_asset(name: &str) -> bool {
         "scenarios",
         "sources",
         "samples",
-        "reader",
+        "directory_viewer",
         "decoder",
         "words",
         "picture",
@@ -116,9 +116,9 @@ mod tests {
 
     /// Returns a site with every program, where the page has the given size.
     fn site(page: u64) -> [(&'static str, u64); 4] {
-        let others = ["worker_bg.wasm", "reader_bg.wasm", "decoder_bg.wasm"];
-        let [worker, reader, decoder] = others.map(|name| (name, 9_000));
-        [("page-1_bg.wasm", page), worker, reader, decoder]
+        let others = ["worker_bg.wasm", "directory_viewer_bg.wasm", "decoder_bg.wasm"];
+        let [worker, viewer, decoder] = others.map(|name| (name, 9_000));
+        [("page-1_bg.wasm", page), worker, viewer, decoder]
     }
 
     /// Bytes that do not compress.
@@ -150,13 +150,13 @@ mod tests {
         let mut files = site(9_000);
         files[2].1 = 1_501_000;
         let failure = verdict(&files).unwrap_err();
-        assert!(failure.starts_with("reader is above 1500 KB: "), "{failure}");
+        assert!(failure.starts_with("directory_viewer is above 1500 KB: "), "{failure}");
     }
 
     #[test]
     fn a_program_that_is_not_there_does_not_weigh_nothing() {
         let mut files = site(9_000);
-        files[2] = ("reader.js", 9);
+        files[2] = ("directory_viewer.js", 9);
         assert!(verdict(&files).unwrap_err().contains("no reader"));
     }
 

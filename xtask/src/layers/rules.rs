@@ -98,7 +98,7 @@ const OF_ENGINES: [&str; 8] = [
     "model/directory.rs",
     "words/directory.rs",
     "panels/directory/",
-    "actions/reader.rs",
+    "actions/directory_viewer.rs",
 ];
 
 #[test]

@@ -119,8 +119,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
         Report::of(&world, &scenario, &transcript, summary, until_ns, arguments.consent);
     (report.challenge, report.incidents, report.more_incidents) =
         (verdict, incidents, more_incidents);
-    // A run that was stopped early has not had the time for its steps.
-    report.unreached = arguments.until.is_none().then(|| world.unreached_step()).flatten();
+    // A run that was stopped early has not had the time for its notes.
+    report.unreached = arguments.until.is_none().then(|| world.unreached_note()).flatten();
     let mut output = Output::new();
     if arguments.json {
         output.json(&report)?;
@@ -144,7 +144,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
 fn details(report: &Report) -> Vec<String> {
     let violations = report.violations().iter().flat_map(violation::Row::lines);
     let unreached =
-        report.unreached.iter().map(|step| format!("  ✗ {}", step.say().into_english()));
+        report.unreached.iter().map(|note| format!("  ✗ {}", note.say().into_english()));
     violations.chain(unreached).chain(report.sizes.lines()).collect()
 }
 

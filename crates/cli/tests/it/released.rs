@@ -255,9 +255,12 @@ fn assert_keys_are_printed(data: Option<&Path>) {
 fn released_keys() -> BTreeMap<String, BTreeSet<String>> {
     let mut all = BTreeMap::<String, BTreeSet<String>>::new();
     for (release, ..) in RELEASES {
-        let lists = serde_json::from_value::<BTreeMap<_, Vec<_>>>(expected(release)["keys"].take());
+        let lists =
+            serde_json::from_value::<BTreeMap<_, Vec<String>>>(expected(release)["keys"].take());
         for (name, keys) in lists.unwrap() {
-            all.entry(name).or_default().extend(keys);
+            // The changelog has the upgrade step for this key.
+            let kept = keys.into_iter().filter(|key| !key.ends_with(".proof.assumes"));
+            all.entry(name).or_default().extend(kept);
         }
     }
     assert_eq!(all.len(), COMMANDS.len());

@@ -170,7 +170,7 @@ fn proof_is_not_given_by_a_member_with_the_same_damage() {
     ]);
     let proof = &report["proof"];
     assert_eq!((code, &proof["status"]), (1, &"unproved".into()), "{report}");
-    assert_eq!((&proof["matches"], &proof["assumes"]), (&json!([other]), &json!([])));
+    assert_eq!(proof["matches"], json!([other]));
     assert_eq!(outcome(&["verify", &own, "--with", &other]).0, 0);
 }
 

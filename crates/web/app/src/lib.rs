@@ -2,11 +2,11 @@
 //!
 //! ```text
 //! page ─┬ postcard ──→ worker      the world, its clock, and the redo log in IndexedDB; more copies run searches
-//!       ├ postcard ──→ reader      reads one data directory and never modifies it
+//!       ├ postcard ──→ directory viewer      reads one data directory and never modifies it
 //!       └ postcard ──→ decoder     shows the Kubernetes objects in that directory, if it has any
 //! ```
 //!
-//! Their code is in the crates [`web_page`], [`web_worker`], [`web_reader`] and [`web_decoder`].
+//! Their code is in the crates [`web_page`], [`web_worker`], [`web_directory_viewer`] and [`web_decoder`].
 //!
 //! The page never blocks on the simulation. It sends a command and renders the newest frame that it has received. The
 //! worker withholds any reply or frame that acknowledges a write until that write is in IndexedDB, so closing the tab

@@ -9,9 +9,9 @@ use wasm_bindgen::prelude::*;
 use web_sys::{DedicatedWorkerGlobalScope, File, FileReaderSync, MessageEvent};
 
 use super::session::Session;
+use web_directory_viewer::files_in;
 use web_protocol::decoder::{Reply, Tab};
 use web_protocol::pack;
-use web_reader::files_in;
 
 /// Starts the decoder.
 pub fn start() {

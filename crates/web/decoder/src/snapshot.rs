@@ -43,7 +43,7 @@ pub(super) struct Snapshot {
 /// Why a file is read.
 #[derive(Clone, Copy)]
 pub(super) enum Role {
-    /// The user has opened it. A wrong SHA-256 at its end is ignored, because the reader reports that.
+    /// The user has opened it. A wrong SHA-256 at its end is ignored, because the directory viewer reports that.
     Open,
     /// It is compared with the open file.
     Second,

@@ -5,9 +5,9 @@ use std::rc::Rc;
 use phrase::Phrase;
 use yew::prelude::*;
 
+use crate::actions::directory_viewer::importer;
 use crate::actions::files::use_drop;
 use crate::actions::language::{self, Language};
-use crate::actions::reader::importer;
 use crate::actions::{
     Actions, browser, draft, keyboard, live, navigation, presence, site, story, time,
 };
@@ -64,7 +64,7 @@ pub(crate) fn App(props: &Props) -> Html {
     story::use_frame_link(&page, &actions);
     crate::actions::attempts::use_kept_attempt(&page, &actions);
     use_selection(&page, &actions);
-    use_drop(actions.reader());
+    use_drop(actions.directory_viewer());
     let (layout, screen) = layouts::draw(&actions, &page, &motion);
     let content = html! {
         <>
@@ -129,7 +129,7 @@ pub(crate) fn use_worker(page: &UseReducerHandle<Page>, motion: &SharedMotion) -
                 browser::offer_api(
                     &bridge.for_script(),
                     Rc::new(move || navigation::scripted(&called)),
-                    importer(actions.reader()),
+                    importer(actions.directory_viewer()),
                 );
                 actions
             }

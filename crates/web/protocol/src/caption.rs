@@ -31,9 +31,9 @@ impl Caption {
     /// The most characters in [`Caption::screen`].
     const SCREEN_MAX: usize = 160;
 
-    /// Returns the step of a story that the sender saw.
-    pub fn step(&self) -> Option<usize> {
-        self.screen.strip_prefix("story ")?.parse().ok().filter(|step| *step > 0)
+    /// Returns the note of a story that the sender saw.
+    pub fn note(&self) -> Option<usize> {
+        self.screen.strip_prefix("story ")?.parse().ok().filter(|note| *note > 0)
     }
 
     /// Encodes the link's `view` field.

@@ -58,10 +58,10 @@ pub enum Command {
         speed: Option<Speed>,
     },
     /// Goes to a note or a question of the story or of the steps, and pauses there.
-    GoToStop {
+    GoToNote {
         /// Counted from 1.
         number: u32,
-        /// Whether to play from the previous stop, within five seconds, instead of jumping.
+        /// Whether to play from the previous note, within five seconds, instead of jumping.
         is_animated: bool,
     },
     /// Pauses the run.

@@ -3,7 +3,7 @@
 //! Once the decoder has posted `"ready"`, the UI sends arrays:
 //!
 //! ```text
-//! ["open", name, [[path, file], …], folder]    the files that the reader has opened
+//! ["open", name, [[path, file], …], folder]    the files that the directory viewer has opened
 //! ["compare", name, [[path, file], …], ""]     a second file
 //! [tab, action, value]                         a tab's number, an element's ACTION attribute, and an input's value
 //! [tab, action, file]                          the same for an input whose file is an EncryptionConfiguration
@@ -70,7 +70,7 @@ pub enum Reply {
     },
 }
 
-/// The decoder's part of the Overview tab. The page adds the reader's verdict.
+/// The decoder's part of the Overview tab. The page adds the directory viewer's verdict.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Overview {
     /// What the files are, such as "Kubernetes snapshot".

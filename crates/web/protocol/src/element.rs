@@ -1,4 +1,4 @@
-//! The element tree in which the reader and the decoder lay out their views. The page only draws it.
+//! The element tree in which the directory viewer and the decoder lay out their views. The page only draws it.
 
 use phrase::Phrase;
 use serde::{Deserialize, Serialize};
@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 pub const ACTION: &str = "data-action";
 /// The attribute that holds `flex-grow`. The page's security policy forbids the `style` attribute.
 pub const GROW: &str = "data-grow";
-/// The attribute that holds a button's [`Link`](crate::reader::Link).
+/// The attribute that holds a button's [`Link`](crate::directory::Link).
 pub const LINK: &str = "data-link";
 /// On the root of the Objects tab: the key of the object that the user has selected, for the address.
 pub const OBJECT: &str = "data-object";

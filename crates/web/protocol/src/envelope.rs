@@ -40,10 +40,10 @@ impl Command {
     /// Whether the command means the same whichever run is open. A command that is not listed here needs its run.
     pub fn is_for_tab(&self) -> bool {
         use Command::{Ask, Discard, Enter, Hello, Rest, Select, Tab};
-        use Request::{Caption, LinkText, Sessions, StoryStop};
+        use Request::{Caption, LinkText, Sessions, StoryNote};
         self.leaves_run()
             || matches!(self, Tab { .. } | Hello | Enter | Rest(_) | Select(_) | Discard(_))
-            || matches!(self, Ask(_, Sessions | Caption(..) | LinkText(_) | StoryStop(..)))
+            || matches!(self, Ask(_, Sessions | Caption(..) | LinkText(_) | StoryNote(..)))
     }
 
     /// Whether the command may close the open run.
@@ -64,12 +64,12 @@ impl Command {
 
     /// Whether the command acts on the open run, or shows another point in its time.
     pub fn moves_run(&self) -> bool {
-        use Command::{Ask, Go, GoToStop, Newest, NextMark, NextTurn};
+        use Command::{Ask, Go, GoToNote, Newest, NextMark, NextTurn};
         use Command::{Play, RunToEnd, SeekTime};
         use Request::{Branch, Find, RunEvents, Seek};
         self.acts()
             || matches!(self, Play { .. } | RunToEnd | Go(_))
-            || matches!(self, GoToStop { .. } | SeekTime { .. } | NextMark | NextTurn(_) | Newest)
+            || matches!(self, GoToNote { .. } | SeekTime { .. } | NextMark | NextTurn(_) | Newest)
             || matches!(self, Ask(_, RunEvents(_) | Seek(_) | Find(_) | Branch(..)))
     }
 

@@ -66,7 +66,7 @@ pub struct Frame<View> {
     pub steps: Option<sim_view::StepsView>,
     /// The run's title and summary.
     pub heading: sim_view::Heading,
-    /// The notes on its steps, if it has any, as the stops of a story.
+    /// The notes on its steps, if it has any, like a story's notes.
     pub notes: Option<sim_view::NarrationView>,
     /// The open crash test. The servers in `view` then belong to its selected cell.
     pub crash_test: Option<Box<sim_view::CrashTestView>>,

@@ -14,7 +14,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::Booted;
-use crate::reader::Backup;
+use crate::directory::Backup;
 
 /// What [`Request::Open`](crate::Request::Open) opens.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,4 +1,4 @@
-//! The messages between the page and its workers. [`reader`], [`decoder`] and [`search`] have the messages of those
+//! The messages between the page and its workers. [`directory`], [`decoder`] and [`search`] have the messages of those
 //! workers. The crate root has the simulation worker's messages.
 //!
 //! The UI sends a [`Command`] in an [`Envelope`], and the worker sends an [`Event`], each as a postcard-encoded
@@ -25,6 +25,7 @@ mod caption;
 mod command;
 mod crash_test;
 pub mod decoder;
+pub mod directory;
 pub mod element;
 mod envelope;
 mod event;
@@ -32,7 +33,6 @@ mod frame;
 mod kind;
 mod limit;
 pub mod quantity;
-pub mod reader;
 mod reply;
 mod request;
 pub mod search;

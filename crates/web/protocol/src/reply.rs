@@ -40,8 +40,8 @@ pub enum Answer {
     File(Vec<u8>),
     /// Each file's path, length and bytes. Trailing zeros are omitted from the bytes.
     Disk(Vec<(String, u64, Vec<u8>)>),
-    /// A story's stop, counted from 1. A challenge has one, and a run without a story has none.
-    Stop(Option<u32>),
+    /// A story's note, counted from 1. A challenge has one, and a run without a story has none.
+    Note(Option<u32>),
     /// A view of another run.
     View(Box<View>),
     /// The run's timeline markers, oldest first.

@@ -94,10 +94,10 @@ pub enum Request {
     Disk(Node),
     /// Answers `File`: a server's files as a `.tar.gz` archive, with this modification time in Unix seconds.
     Archive(Node, u64),
-    /// Answers `Stop`: the stop of the open story that a line of its scenario belongs to. Lines count from 1.
-    StopAtLine(u32),
-    /// Answers `View`: Storage at a stop of the story with this scenario, which is not opened. Stops count from 1.
-    StoryStop(String, u32),
+    /// Answers `Note`: the note of the open story that a line of its scenario belongs to. Lines count from 1.
+    NoteAtLine(u32),
+    /// Answers `View`: Storage at a note of the story with this scenario, which is not opened. Notes count from 1.
+    StoryNote(String, u32),
 
     /// Answers `Link`, to the current point in this run.
     Link,

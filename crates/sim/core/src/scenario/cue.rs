@@ -3,7 +3,7 @@
 //!
 //! A remark without `when` is due at its time. A remark with `when` waits from that time until all its conditions are
 //! true. A story therefore stops when something has happened, however long that takes. With `then`, a remark is another
-//! step at the moment of the step before it. With `step`, it is a note on the command above it, as the workbench makes
+//! note at the moment of the note before it. With `step`, it is a note on the command above it, as the workbench makes
 //! them.
 
 use std::fmt;
@@ -106,7 +106,7 @@ pub struct Cue {
     pub runs: Runs,
     /// The conditions to wait for. Empty if the remark is due at its time.
     pub when: Vec<Condition>,
-    /// Whether the remark is due just after the step before it.
+    /// Whether the remark is due just after the note before it.
     pub is_then: bool,
     /// Set if the remark is a note on the command above it.
     #[serde(skip_serializing_if = "Option::is_none")]

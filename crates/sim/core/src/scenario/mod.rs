@@ -423,9 +423,9 @@ impl Reader {
         Err(Problem::new(column, text!("misplaced `at` line"), expected))
     }
 
-    /// Checks that the last step is a question with this answer.
+    /// Checks that the last note is a question with this answer.
     fn check_reason(&self, answer: &str, column: u32) -> Result<(), Problem> {
-        let last_step = self.lines.iter().rev().find_map(|line| match &line.statement {
+        let last_note = self.lines.iter().rev().find_map(|line| match &line.statement {
             Statement::Say(_, _, Remark::Ask(question)) => Some(&question.answers[..]),
             Statement::Say(_, _, Remark::Note(_)) => Some(&[]),
             Statement::Say(..)
@@ -434,7 +434,7 @@ impl Reader {
             | Statement::AtEnd(_)
             | Statement::End(_) => None,
         });
-        let answers = || last_step.into_iter().flatten().map(String::as_str);
+        let answers = || last_note.into_iter().flatten().map(String::as_str);
         if answers().any(|known| known == answer) {
             return Ok(());
         }

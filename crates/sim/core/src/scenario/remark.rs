@@ -4,7 +4,7 @@
 //! - `ask 'Can n2 win?' yes no answer=no` asks for a prediction, and the web app waits for the answer.
 //! - `reason yes 'Its log is behind.'` follows a question, and explains one of its answers.
 //! - `meanwhile 'n2 asks for votes.'` is shown until the next note or question is due.
-//! - `try 'Crash n2.' 'Writes go on.'` follows a step, and offers a task in the workbench with its result.
+//! - `try 'Crash n2.' 'Writes go on.'` follows a note, and offers a task in the workbench with its result.
 //! - `at written` follows a fault, and names the stage of the previous command at which it was made.
 
 use std::fmt;
@@ -31,7 +31,7 @@ pub enum Remark {
     Meanwhile(String),
     /// An answer to the preceding question, and why it is right or wrong.
     Reason(String, String),
-    /// A task that the preceding step offers.
+    /// A task that the preceding note offers.
     Try(TryView),
     /// The stage at which the preceding fault was made. An edit of the run keeps the fault at that stage.
     Stage(StageName),

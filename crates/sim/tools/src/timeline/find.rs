@@ -14,8 +14,8 @@ pub enum Wanted {
     Revision(i64),
     /// The first event at which a server's log has this index.
     Index(u64),
-    /// A step of the story, counted from 1.
-    Stop(usize),
+    /// A note of the story, counted from 1.
+    Note(usize),
     /// The next event whose mark or request contains this text, which must be in lower case.
     Words(String),
 }
@@ -43,7 +43,7 @@ impl Wanted {
         match self {
             Wanted::Event(event) => *event >= newest.event(),
             Wanted::Time(at_ns) => *at_ns >= newest.now_ns(),
-            Wanted::Stop(number) => newest.is_before_stop(*number),
+            Wanted::Note(number) => newest.is_before_note(*number),
             Wanted::Revision(_) | Wanted::Index(_) | Wanted::Words(_) => false,
         }
     }
@@ -55,7 +55,7 @@ impl Wanted {
         match self {
             Wanted::Event(event) => is_halfway(earlier.event(), world.event(), *event),
             Wanted::Time(at_ns) => is_halfway(earlier.now_ns(), world.now_ns(), *at_ns),
-            Wanted::Revision(_) | Wanted::Index(_) | Wanted::Stop(_) | Wanted::Words(_) => true,
+            Wanted::Revision(_) | Wanted::Index(_) | Wanted::Note(_) | Wanted::Words(_) => true,
         }
     }
 
@@ -73,7 +73,7 @@ impl Wanted {
             Wanted::Time(at_ns) => world.next_event_ns().is_some_and(|next_ns| next_ns <= *at_ns),
             Wanted::Revision(revision) => progress().all(|(reached, _)| reached < *revision),
             Wanted::Index(index) => progress().all(|(_, reached)| reached < *index),
-            Wanted::Stop(number) => world.is_before_stop(*number),
+            Wanted::Note(number) => world.is_before_note(*number),
             Wanted::Words(_) => false,
         }
     }

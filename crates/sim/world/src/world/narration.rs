@@ -1,15 +1,15 @@
-//! Tracks a scenario's story as a list of stops, which the web app shows as steps.
+//! Tracks a scenario's story as a list of notes.
 //!
-//! A stop is due at its time or, if it has conditions, after the first event from that time on at which all of them are
-//! true. A `then` stop is due a nanosecond after the stop before it. Stops are reached in order, at most one per event.
-//! The last stop ends the story.
+//! A note is due at its time or, if it has conditions, after the first event from that time on at which all of them are
+//! true. A `then` note is due a nanosecond after the note before it. Notes are reached in order, at most one per event.
+//! The last note ends the story.
 
 use std::sync::Arc;
 
 use phrase::{Phrase, say};
 
 use super::World;
-use super::stops::{self, Due, Stop};
+use super::notes::{self, Due, Note};
 use crate::base::Node;
 use crate::scenario::{
     Condition, Expected, Highlight, Line, PARTS, Scenario, Statement, is_translation, title_in,
@@ -19,24 +19,25 @@ use crate::view::{HighlightView, NarrationView, Staging};
 /// The parts that only `hide` hides. A lesson that defines the word "cluster" must still draw one.
 const WITHOUT_WORD: [&str; 3] = ["cluster", "fields", "zxid"];
 
-/// How long after its line a jump to a stop waits for the stop's conditions, in virtual time.
+/// How long after its line a jump to a note waits for the note's conditions, in virtual time.
 const PATIENCE_NS: u64 = 120_000_000_000;
 
-/// A story's stops, and the progress through them.
+/// A story's notes, and the progress through them.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Narration {
-    stops: Arc<[Stop]>,
-    /// For each conditional stop reached so far, when its conditions were met.
+    notes: Arc<[Note]>,
+    /// For each conditional note reached so far, when its conditions were met.
     met_ns: Vec<u64>,
     /// The source lines of the narration, each with its time.
     lines: Arc<[(u64, Line)]>,
 }
 
-/// A step whose conditions are never true at the same time. The story cannot go on past it.
+/// A note whose conditions are never true at the same time. The story cannot go on past it.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
 pub struct Unreached {
-    /// The step's number, from 1.
-    pub step: usize,
+    /// The note's number, from 1. Scripts know its key in the CLI's JSON as `step`.
+    #[serde(rename = "step")]
+    pub note: usize,
     /// Its line in the scenario.
     pub line: u32,
     /// Its conditions.
@@ -46,141 +47,141 @@ pub struct Unreached {
 impl Unreached {
     /// Says which note it is, and what it waits for.
     pub fn say(&self) -> Phrase {
-        let Unreached { step, line, when } = self;
+        let Unreached { note, line, when } = self;
         say!(
-            "Note {step} is never reached. Line {line} waits for `{when}`, which does not become true."
+            "Note {note} is never reached. Line {line} waits for `{when}`, which does not become true."
         )
     }
 }
 
 impl Narration {
     pub(super) fn of(scenario: &Scenario) -> Narration {
-        let (stops, lines) = stops::read(scenario);
-        Narration { stops: stops.into(), met_ns: Vec::new(), lines: lines.into() }
+        let (notes, lines) = notes::read(scenario);
+        Narration { notes: notes.into(), met_ns: Vec::new(), lines: lines.into() }
     }
 
-    /// Removes all stops. The source lines stay in the recording.
+    /// Removes all notes. The source lines stay in the recording.
     pub(super) fn fall_silent(&mut self) {
-        self.stops = [].into();
+        self.notes = [].into();
     }
 
-    /// Whether the story has no stops.
+    /// Whether the story has no notes.
     pub(super) fn is_empty(&self) -> bool {
-        self.stops.is_empty()
+        self.notes.is_empty()
     }
 
-    /// Returns the time of each stop, up to the first stop whose conditions have not been met yet.
+    /// Returns the time of each note, up to the first note whose conditions have not been met yet.
     fn times(&self) -> impl Iterator<Item = u64> {
         let (mut met, mut last_ns) = (self.met_ns.iter().copied(), 0);
-        let time = move |stop: &Stop| {
-            let at_ns = match stop.due {
-                Due::AtItsTime => stop.at_ns,
-                Due::AfterActions => stop.at_ns + 1,
+        let time = move |note: &Note| {
+            let at_ns = match note.due {
+                Due::AtItsTime => note.at_ns,
+                Due::AfterActions => note.at_ns + 1,
                 Due::WhenMet => met.next()?,
                 Due::Then => last_ns + 1,
             };
             last_ns = at_ns.max(last_ns);
             Some(last_ns)
         };
-        self.stops.iter().map_while(time)
+        self.notes.iter().map_while(time)
     }
 
-    /// Returns the number of stops reached at a time.
+    /// Returns the number of notes reached at a time.
     pub(super) fn reached(&self, now_ns: u64) -> usize {
         self.times().take_while(|at_ns| *at_ns <= now_ns).count()
     }
 
     fn meanwhile(&self, place: usize) -> Option<&(u64, String)> {
-        self.stops.get(place)?.meanwhile.as_ref()
+        self.notes.get(place)?.meanwhile.as_ref()
     }
 
     /// Returns when a scenario line's remark was shown, if it was.
     pub(super) fn said_ns(&self, line: u32) -> Option<u64> {
-        let place = self.stops.iter().position(|stop| stop.lines.contains(&line))?;
+        let place = self.notes.iter().position(|note| note.lines.contains(&line))?;
         // A remark after the last action is still within the run.
         self.times()
             .nth(place)
-            .map(|at_ns| at_ns - u64::from(self.stops[place].due == Due::AfterActions))
+            .map(|at_ns| at_ns - u64::from(self.notes[place].due == Due::AfterActions))
     }
 
-    /// Returns the narration at a time. Before the first stop, this is the heading.
+    /// Returns the narration at a time. Before the first note, this is the heading.
     pub(super) fn at(&self, world: &World, now_ns: u64) -> Option<NarrationView> {
         let heading = &world.heading;
-        if self.stops.is_empty() {
+        if self.notes.is_empty() {
             return None;
         }
         let number = self.reached(now_ns);
-        let stop = number.checked_sub(1).map(|place| &self.stops[place]);
+        let note = number.checked_sub(1).map(|place| &self.notes[place]);
         let about = heading.iter().skip(1).filter(|line| !is_translation(line));
         let about = || about.map(|line| line.trim()).collect::<Vec<_>>().join(" ");
         let is_between = self.times().take(number).last() != Some(now_ns);
-        let question = stop.filter(|_| !is_between).and_then(|stop| stop.question.as_ref());
+        let question = note.filter(|_| !is_between).and_then(|note| note.question.as_ref());
         let count = |length: usize| u32::try_from(length).expect("a scenario has few lines");
         let meanwhile = |place| self.meanwhile(place).map_or_default(|it| it.1.clone());
-        let introduced = |stop: &Stop| Some((stop.staging.word.clone()?, stop.text.clone()));
+        let introduced = |note: &Note| Some((note.staging.word.clone()?, note.text.clone()));
         Some(NarrationView {
             title: title_in(heading, world.spec().context()).unwrap_or_default().trim().to_owned(),
-            text: stop.map_or_else(about, |stop| stop.text.clone()),
+            text: note.map_or_else(about, |note| note.text.clone()),
             number: count(number),
             is_between,
-            of: count(self.stops.len()),
+            of: count(self.notes.len()),
             cause: number.checked_sub(1).map_or_default(meanwhile),
             meanwhile: meanwhile(number),
-            upcoming: self.stops.get(number).map_or_default(|next| next.text.clone()),
-            look: stop
-                .and_then(|stop| Some(highlight_view(world, stop.look.as_ref()?, &stop.when))),
+            upcoming: self.notes.get(number).map_or_default(|next| next.text.clone()),
+            look: note
+                .and_then(|note| Some(highlight_view(world, note.look.as_ref()?, &note.when))),
             staging: self.staging(number),
-            message: stop.and_then(|stop| awaited_messages(world, &stop.when).next()),
-            words: self.stops[..number].iter().map(introduced).collect(),
-            reasons: stop.map_or_default(|stop| stop.reasons.clone()),
+            message: note.and_then(|note| awaited_messages(world, &note.when).next()),
+            words: self.notes[..number].iter().map(introduced).collect(),
+            reasons: note.map_or_default(|note| note.reasons.clone()),
             right: question.and_then(|question| question.right),
             answers: question.map_or_default(|question| question.answers.clone()),
-            task: stop.and_then(|stop| stop.task.clone()),
-            // The first step only announces the bug.
+            task: note.and_then(|note| note.task.clone()),
+            // The first note only announces the bug.
             fixed_from: (1..)
-                .zip(&*self.stops)
+                .zip(&*self.notes)
                 .skip(1)
-                .find(|(_, stop)| stop.is_of_bug)
+                .find(|(_, note)| note.is_of_bug)
                 .map(|it| it.0),
-            unreached: self.unreached(world, number).map(|step| step.say()),
+            unreached: self.unreached(world, number).map(|note| note.say()),
         })
     }
 
-    /// Returns the stop after the first `reached`, if the run no longer waits for its conditions.
+    /// Returns the note after the first `reached`, if the run no longer waits for its conditions.
     fn unreached(&self, world: &World, reached: usize) -> Option<Unreached> {
-        let stop = self.stops.get(reached).filter(|stop| stop.due == Due::WhenMet)?;
-        let is_over = world.now_ns >= stop.at_ns.saturating_add(PATIENCE_NS)
+        let note = self.notes.get(reached).filter(|note| note.due == Due::WhenMet)?;
+        let is_over = world.now_ns >= note.at_ns.saturating_add(PATIENCE_NS)
             || world.next_event_ns().is_none();
         (is_over && self.times().nth(reached).is_none()).then(|| Unreached {
-            step: reached + 1,
-            line: stop.lines.first().copied().unwrap_or(0),
-            when: stop.when.iter().map(ToString::to_string).collect::<Vec<_>>().join(" and "),
+            note: reached + 1,
+            line: note.lines.first().copied().unwrap_or(0),
+            when: note.when.iter().map(ToString::to_string).collect::<Vec<_>>().join(" and "),
         })
     }
 
-    /// Returns the clauses of a step, counted from 1. The last step that hides, shows or introduces a part decides
-    /// whether it is hidden. Before that, it is hidden if a later step introduces it. The first step's clauses also apply
+    /// Returns the clauses of a note, counted from 1. The last note that hides, shows or introduces a part decides
+    /// whether it is hidden. Before that, it is hidden if a later note introduces it. The first note's clauses also apply
     /// before it.
     fn staging(&self, number: usize) -> Staging {
-        let (past, later) = self.stops.split_at(number.max(1));
-        let introduces = |stop: &Stop, part: &str| {
-            stop.staging.word.as_deref() == Some(part) && !WITHOUT_WORD.contains(&part)
+        let (past, later) = self.notes.split_at(number.max(1));
+        let introduces = |note: &Note, part: &str| {
+            note.staging.word.as_deref() == Some(part) && !WITHOUT_WORD.contains(&part)
         };
         let is_hidden = |part: &&str| {
             let has = |parts: &[String]| parts.iter().any(|own| own == part);
-            let shows = |stop: &Stop| introduces(stop, part) || has(&stop.staging.show);
-            let last = past.iter().rfind(|stop| shows(stop) || has(&stop.staging.hide));
+            let shows = |note: &Note| introduces(note, part) || has(&note.staging.show);
+            let last = past.iter().rfind(|note| shows(note) || has(&note.staging.hide));
             last.map_or_else(
-                || later.iter().any(|stop| introduces(stop, part)),
-                |stop| !shows(stop),
+                || later.iter().any(|note| introduces(note, part)),
+                |note| !shows(note),
             )
         };
         Staging {
-            follow: past.iter().rev().find_map(|stop| stop.staging.follow.clone()),
+            follow: past.iter().rev().find_map(|note| note.staging.follow.clone()),
             hide: PARTS.into_iter().filter(is_hidden).map(str::to_owned).collect(),
             figure: past
                 .iter()
-                .map(|stop| &stop.staging.figure)
+                .map(|note| &note.staging.figure)
                 .rfind(|names| !names.is_empty())
                 .cloned()
                 .unwrap_or_default(),
@@ -210,23 +211,23 @@ impl Narration {
 }
 
 impl World {
-    /// Whether more events must run to reach a stop, counted from 1. Gives up after two minutes if the stop's
+    /// Whether more events must run to reach a note, counted from 1. Gives up after two minutes if the note's
     /// conditions are never met.
-    pub fn is_before_stop(&self, number: usize) -> bool {
+    pub fn is_before_note(&self, number: usize) -> bool {
         let until_ns = self.next_event_ns().map_or(u64::MAX, |next_ns| next_ns.saturating_sub(1));
         let reached = self.narration.reached(until_ns.max(self.now_ns));
-        let next = self.narration.stops.get(reached).filter(|_| reached < number);
-        next.is_some_and(|stop| self.now_ns < stop.at_ns.saturating_add(PATIENCE_NS))
+        let next = self.narration.notes.get(reached).filter(|_| reached < number);
+        next.is_some_and(|note| self.now_ns < note.at_ns.saturating_add(PATIENCE_NS))
     }
 
-    /// Finds the first step that the story never reaches. A copy of the world runs on to find out.
-    pub fn unreached_step(&self) -> Option<Unreached> {
-        let steps = self.narration.stops.len();
-        if self.narration.times().count() == steps {
+    /// Finds the first note that the story never reaches. A copy of the world runs on to find out.
+    pub fn unreached_note(&self) -> Option<Unreached> {
+        let notes = self.narration.notes.len();
+        if self.narration.times().count() == notes {
             return None;
         }
         let mut world = self.clone();
-        while world.is_before_stop(steps) && world.step().is_some() {}
+        while world.is_before_note(notes) && world.step().is_some() {}
         world.narration.unreached(&world, world.narration.times().count())
     }
 
@@ -235,35 +236,35 @@ impl World {
         self.narration.met_ns.iter().any(|met_ns| (since_ns..self.now_ns).contains(met_ns))
     }
 
-    /// Returns the messages in flight that the current step waits for.
+    /// Returns the messages in flight that the current note waits for.
     pub fn awaited_messages(&self) -> Vec<u64> {
         let place = self.narration.reached(self.now_ns).checked_sub(1);
         place.map_or_else(Vec::new, |place| {
-            awaited_messages(self, &self.narration.stops[place].when).collect()
+            awaited_messages(self, &self.narration.notes[place].when).collect()
         })
     }
 
-    /// Returns the time of a stop, counted from 1, unless an unmet condition precedes it.
-    pub fn stop_ns(&self, number: usize) -> Option<u64> {
+    /// Returns the time of a note, counted from 1, unless an unmet condition precedes it.
+    pub fn note_ns(&self, number: usize) -> Option<u64> {
         self.narration.times().nth(number.checked_sub(1)?)
     }
 
-    /// Returns when a lesson's diagram of messages begins: half a second before its first step. A lesson is a story that
+    /// Returns when a lesson's diagram of messages begins: half a second before its first note. A lesson is a story that
     /// hides something.
     pub fn lesson_begins_ns(&self) -> Option<u64> {
-        let first = self.narration.stops.first().filter(|stop| !stop.staging.hide.is_empty())?;
+        let first = self.narration.notes.first().filter(|note| !note.staging.hide.is_empty())?;
         Some(first.at_ns.saturating_sub(500 * crate::base::MILLISECOND_NS))
     }
 
-    /// Returns the time of the `meanwhile` line that leads to a stop, counted from 1.
+    /// Returns the time of the `meanwhile` line that leads to a note, counted from 1.
     pub fn meanwhile_ns(&self, number: usize) -> Option<u64> {
         self.narration.meanwhile(number.checked_sub(1)?).map(|(at_ns, _)| *at_ns)
     }
 
-    /// Returns the step, counted from 1, whose note or question is on a line of the scenario, or else the last one before.
-    pub fn step_at_line(&self, line: u32) -> usize {
-        let is_before = |stop: &Stop| stop.lines.iter().any(|own| *own <= line);
-        self.narration.stops.iter().rposition(is_before).map_or(1, |place| place + 1)
+    /// Returns the note, counted from 1, whose remark is on a line of the scenario, or else the last one before.
+    pub fn note_at_line(&self, line: u32) -> usize {
+        let is_before = |note: &Note| note.lines.iter().any(|own| *own <= line);
+        self.narration.notes.iter().rposition(is_before).map_or(1, |place| place + 1)
     }
 
     /// Whether a condition is true now.
@@ -271,17 +272,17 @@ impl World {
         self.find(&condition.what).is_ok() == condition.is_true
     }
 
-    /// Checks after an event whether the story has reached its next stop.
+    /// Checks after an event whether the story has reached its next note.
     pub(super) fn advance_story(&mut self) {
         let place = self.narration.reached(self.now_ns);
-        let stops = Arc::clone(&self.narration.stops);
-        // A timed stop is shown first, even if an event at the same time satisfies the next stop.
+        let notes = Arc::clone(&self.narration.notes);
+        // A timed note is shown first, even if an event at the same time satisfies the next note.
         let is_saying = self.narration.times().take(place).last() == Some(self.now_ns)
-            && stops[place - 1].due != Due::WhenMet;
+            && notes[place - 1].due != Due::WhenMet;
         let is_due =
-            |stop: &&Stop| !is_saying && stop.due == Due::WhenMet && stop.at_ns <= self.now_ns;
-        let next = stops.get(place).filter(is_due);
-        if next.is_some_and(|stop| stop.when.iter().all(|one| self.meets(one))) {
+            |note: &&Note| !is_saying && note.due == Due::WhenMet && note.at_ns <= self.now_ns;
+        let next = notes.get(place).filter(is_due);
+        if next.is_some_and(|note| note.when.iter().all(|one| self.meets(one))) {
             self.narration.met_ns.push(self.now_ns);
         }
     }
@@ -294,7 +295,7 @@ fn awaited_messages(world: &World, when: &[Condition]) -> impl Iterator<Item = u
     })
 }
 
-/// Adds the servers and key from a step's conditions, so that the web app highlights what was checked.
+/// Adds the servers and key from a note's conditions, so that the web app highlights what was checked.
 #[expect(clippy::wildcard_enum_match_arm, reason = "other conditions name no entry or key")]
 fn highlight_view(world: &World, look: &Highlight, when: &[Condition]) -> HighlightView {
     let Highlight { panel, server, index, write } = look.clone();

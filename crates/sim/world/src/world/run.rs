@@ -408,8 +408,8 @@ impl World {
         self.narration.at(self, now_ns)
     }
 
-    /// Returns the number of story stops reached at a time.
-    pub fn stops(&self, now_ns: u64) -> usize {
+    /// Returns the number of a story's notes reached at a time.
+    pub fn notes_reached(&self, now_ns: u64) -> usize {
         self.narration.reached(now_ns)
     }
 

@@ -85,7 +85,7 @@ fn a_note_on_a_step_reports_its_errors() {
 }
 
 #[test]
-fn a_stop_with_conditions_is_reached_by_the_event_that_makes_them_true() {
+fn a_note_with_conditions_is_reached_by_the_event_that_makes_them_true() {
     let text = "\
 cluster etcd nodes=3 seed=3
 1s      put a 1
@@ -99,16 +99,16 @@ cluster etcd nodes=3 seed=3
     let scenario = scenario(text);
     assert_eq!(scenario.to_string(), text);
     let mut world = World::of_scenario(&scenario);
-    let mut stops = Vec::new();
+    let mut notes = Vec::new();
     while world.next_event_ns().is_some_and(|next_ns| next_ns <= scenario.ends_ns()) {
         let on_the_way = world.narration().expect("it has a story").meanwhile;
         let before = world.leader();
         world.step();
-        if world.stops(world.now_ns()) > stops.len() {
-            stops.push((on_the_way, before, world.narration().expect("a stop")));
+        if world.notes_reached(world.now_ns()) > notes.len() {
+            notes.push((on_the_way, before, world.narration().expect("a note")));
         }
     }
-    let [(on_the_way, _, written), (_, before, asked)] = &stops[..] else { panic!("{stops:?}") };
+    let [(on_the_way, _, written), (_, before, asked)] = &notes[..] else { panic!("{notes:?}") };
     assert_eq!((&**on_the_way, &*written.text), ("It is on its way.", "written"));
     assert_eq!(written.look.as_ref().map(|look| &*look.panel), Some("keys"));
     assert_eq!((*before, asked.answers.len()), (None, 2), "asked as soon as there is a leader");
@@ -169,7 +169,7 @@ fn a_question_that_cannot_be_answered_is_refused_where_it_stands() {
 fn remark_that_is_never_reached_is_named_with_its_line() {
     let unreached = |lines: &str| {
         let scenario = Scenario::parse(&format!("cluster etcd nodes=3 seed=1\n{lines}")).unwrap();
-        World::of_scenario(&scenario).unreached_step().map(|it| (it.step, it.line, it.when))
+        World::of_scenario(&scenario).unreached_note().map(|it| (it.note, it.line, it.when))
     };
     assert_eq!(unreached("1s when leader note a\n1s then note b\n2s note c\n"), None);
     assert_eq!(unreached("1s when elapsed 30s note 'after the end'\n2s end\n"), None);
@@ -195,7 +195,7 @@ fn remark_names_a_write_whatever_its_index() {
         let scenario = Scenario::parse(&text).unwrap();
         assert_eq!(scenario.to_string(), text);
         let mut world = World::of_scenario(&scenario);
-        while world.is_before_stop(1) && world.step().is_some() {}
+        while world.is_before_note(1) && world.step().is_some() {}
         assert_eq!(world.narration().and_then(|it| it.look?.index), Some(index), "{nodes} servers");
     }
 }
@@ -205,5 +205,5 @@ fn remark_about_a_write_is_false_once_its_entry_is_overwritten() {
     let text = "cluster etcd nodes=3 seed=1\n2s isolate n1\n2s on n1 put color red\n\
                 2.1s when stored n1 color=red and not stored n2 color=red note a\n6s heal\n\
                 6s when committed n1 9 and not stored n1 color=red and not committed n1 color=red note b\n";
-    assert_eq!(World::of_scenario(&Scenario::parse(text).unwrap()).unreached_step(), None);
+    assert_eq!(World::of_scenario(&Scenario::parse(text).unwrap()).unreached_note(), None);
 }

@@ -1,4 +1,4 @@
-//! Tests that every step of every gallery story is reached, matches the view at that step, and fits the story layout.
+//! Tests that every note of every gallery story is reached, matches the view at that note, and fits the story layout.
 
 mod claims;
 mod course;
@@ -45,21 +45,21 @@ pub(crate) fn versions(scenario: Scenario) -> Vec<Scenario> {
     if fixed == scenario { vec![scenario] } else { vec![scenario, fixed] }
 }
 
-/// A step of a story, with the data that the web app draws there.
-pub(crate) struct Step {
+/// A note of a story, with the data that the web app draws there.
+pub(crate) struct Note {
     cue: Cue,
     remark: Remark,
     view: View,
     pub(crate) world: World,
-    /// The step's conditions that are false there. A `then` step has the conditions of the step before it.
+    /// The note's conditions that are false there. A `then` note has the conditions of the note before it.
     unmet: Vec<String>,
     /// Whether those conditions say that a server is down or has exited.
     awaits_outage: bool,
 }
 
-impl Step {
+impl Note {
     pub(crate) fn text(&self) -> &str {
-        &self.view.cluster.narration.as_ref().expect("a step has a sentence").text
+        &self.view.cluster.narration.as_ref().expect("a note has a sentence").text
     }
 }
 
@@ -68,20 +68,20 @@ fn remarks(scenario: &Scenario) -> impl Iterator<Item = (&Cue, &Remark)> {
     let other = if scenario.lines.iter().any(Line::is_bug) { Runs::Fixed } else { Runs::Broken };
     scenario.lines.iter().filter_map(move |line| {
         let Statement::Say(_, cue, remark) = &line.statement else { return None };
-        let is_step = matches!(remark, Remark::Note(_) | Remark::Ask(_));
-        (cue.runs != other && is_step).then_some((&**cue, remark))
+        let is_note = matches!(remark, Remark::Note(_) | Remark::Ask(_));
+        (cue.runs != other && is_note).then_some((&**cue, remark))
     })
 }
 
-/// Plays a story and returns the steps that it reaches.
-pub(crate) fn play(scenario: &Scenario) -> Vec<Step> {
+/// Plays a story and returns the notes that it reaches.
+pub(crate) fn play(scenario: &Scenario) -> Vec<Note> {
     let (mut timeline, mut viewer) = (Timeline::new(World::of_scenario(scenario)), Viewer::new());
-    let (mut steps, mut when) = (Vec::new(), &Vec::new());
+    let (mut notes, mut when) = (Vec::new(), &Vec::new());
     for (number, (cue, remark)) in (1..).zip(remarks(scenario)) {
-        while timeline.shown().is_before_stop(number) && timeline.step().is_some() {}
+        while timeline.shown().is_before_note(number) && timeline.step().is_some() {}
         let world = timeline.shown();
-        let Some(at_ns) = world.stop_ns(number).filter(|at_ns| *at_ns <= scenario.ends_ns()) else {
-            return steps;
+        let Some(at_ns) = world.note_ns(number).filter(|at_ns| *at_ns <= scenario.ends_ns()) else {
+            return notes;
         };
         when = if cue.is_then { when } else { &cue.when };
         let unmet = when.iter().filter(|one| !world.meets(one)).map(ToString::to_string).collect();
@@ -104,7 +104,7 @@ pub(crate) fn play(scenario: &Scenario) -> Vec<Step> {
         };
         let mut view = viewer.view(world, &query);
         (view.cluster.now_ns, view.cluster.narration) = (at_ns, narration);
-        steps.push(Step {
+        notes.push(Note {
             cue: cue.clone(),
             remark: remark.clone(),
             view,
@@ -113,42 +113,42 @@ pub(crate) fn play(scenario: &Scenario) -> Vec<Step> {
             awaits_outage,
         });
     }
-    steps
+    notes
 }
 
-/// Whether the panel has the server's data, and the entry or key that the step highlights.
-fn is_drawn(step: &Step, look: &HighlightView) -> bool {
-    let Some(server) = &step.view.server else { return false };
+/// Whether the panel has the server's data, and the entry or key that the note highlights.
+fn is_drawn(note: &Note, look: &HighlightView) -> bool {
+    let Some(server) = &note.view.server else { return false };
     let is_up = matches!(server.summary.condition, Condition::Up | Condition::Booting);
     let is_entry = |shown: Option<u64>| look.index.is_none() || look.index == shown;
     match (look.panel.as_str(), &server.inside) {
-        ("logs", _) => step.view.logs.get(look.node.index()).is_some_and(|log| {
+        ("logs", _) => note.view.logs.get(look.node.index()).is_some_and(|log| {
             look.index.is_none_or(|index| index > log.sentinel.0 && index <= log.last().0)
         }),
-        ("wal", _) => claims::record(&step.view)
+        ("wal", _) => claims::record(&note.view)
             .is_some_and(|record| is_entry(record.index) || record.piece.damage.is_some()),
         ("raft" | "loop", Inside::Etcd(_)) => {
-            let raft = crate::support::raft_log(&step.world, look.node, look.index);
+            let raft = crate::support::raft_log(&note.world, look.node, look.index);
             is_up && is_entry(raft.and_then(|raft| Some(raft.entry?.index)))
         }
         ("keys", inside) => {
             let has = |key: &str| inside.values().iter().any(|(one, _)| *one == key);
-            is_up && awaited_key(&step.cue).is_none_or(has)
+            is_up && awaited_key(&note.cue).is_none_or(has)
         }
         ("sessions", Inside::Zookeeper(_)) | ("over-time", _) => is_up,
-        ("storage" | "messages" | "crash-test" | "database", _) => is_up || step.awaits_outage,
+        ("storage" | "messages" | "crash-test" | "database", _) => is_up || note.awaits_outage,
         ("ensemble", Inside::Zookeeper(zookeeper)) => !zookeeper.ensemble.is_empty(),
         ("recovery", _) => server.summary.boots > 1,
         ("console", _) => {
-            let clients = step.world.clients();
-            let watchers = step.view.cluster.clients.watchers.len();
+            let clients = note.world.clients();
+            let watchers = note.view.cluster.clients.watchers.len();
             clients.ended().count() + clients.all_pending().len() + watchers > 0
         }
         _ => false,
     }
 }
 
-/// The first key that a step expects to have a value.
+/// The first key that a note expects to have a value.
 fn awaited_key(cue: &Cue) -> Option<&str> {
     cue.when.iter().filter(|condition| condition.is_true).find_map(|condition| {
         let Expected::Value { key, .. } = &condition.what else { return None };
@@ -162,39 +162,39 @@ fn gives_away(question: &Question, look: &HighlightView) -> bool {
     answer.split(|sign: char| !sign.is_alphanumeric()).any(|word| word == look.node.to_string())
 }
 
-fn faults_of(step: &Step) -> Vec<String> {
-    let look = step.view.cluster.narration.as_ref().and_then(|narration| narration.look.as_ref());
+fn faults_of(note: &Note) -> Vec<String> {
+    let look = note.view.cluster.narration.as_ref().and_then(|narration| narration.look.as_ref());
     let Some(look) = look else { return vec!["it has no `look`".to_owned()] };
-    let claims = claims::false_claims(step.text(), &step.view);
+    let claims = claims::false_claims(note.text(), &note.view);
     let mut faults: Vec<String> = claims.iter().map(|claim| format!("false: {claim}")).collect();
-    faults.extend(step.unmet.iter().map(|condition| format!("`{condition}` is false")));
-    if !is_drawn(step, look) {
-        faults.push(format!("{} of {} lacks what the step points at", look.panel, look.node));
+    faults.extend(note.unmet.iter().map(|condition| format!("`{condition}` is false")));
+    if !is_drawn(note, look) {
+        faults.push(format!("{} of {} lacks what the note points at", look.panel, look.node));
     }
-    if matches!(&step.remark, Remark::Ask(question) if gives_away(question, look)) {
+    if matches!(&note.remark, Remark::Ask(question) if gives_away(question, look)) {
         faults.push(format!("highlighting {} gives the answer away", look.node));
     }
     faults
 }
 
 #[test]
-fn every_step_is_reached_and_true_of_its_view() {
+fn every_note_is_reached_and_true_of_its_view() {
     let mut wrong = Vec::new();
     for (name, scenario) in stories() {
         for version in versions(scenario) {
             let name = format!("{name}, bug {}", version.lines.iter().any(Line::is_bug));
-            let (steps, of) = (play(&version), remarks(&version).count());
-            if steps.len() < of || of == 0 {
-                wrong.push(format!("{name}: step {} of {of} is not reached", steps.len() + 1));
+            let (notes, of) = (play(&version), remarks(&version).count());
+            if notes.len() < of || of == 0 {
+                wrong.push(format!("{name}: note {} of {of} is not reached", notes.len() + 1));
             }
             let mut last_ns = None;
-            for (number, step) in (1..).zip(&steps) {
-                let mut faults = faults_of(step);
-                // The web app finds a step by its time.
-                if last_ns.replace(step.view.cluster.now_ns) == last_ns {
-                    faults.push("it has the time of the step before".to_owned());
+            for (number, note) in (1..).zip(&notes) {
+                let mut faults = faults_of(note);
+                // The web app finds a note by its time.
+                if last_ns.replace(note.view.cluster.now_ns) == last_ns {
+                    faults.push("it has the time of the note before".to_owned());
                 }
-                let line = |fault| format!("{name}, step {number}: {fault}: {}", step.text());
+                let line = |fault| format!("{name}, note {number}: {fault}: {}", note.text());
                 wrong.extend(faults.iter().map(line));
             }
         }
@@ -206,8 +206,8 @@ fn every_step_is_reached_and_true_of_its_view() {
 fn a_false_claim_is_found() {
     let text = "cluster etcd nodes=3 seed=1\n2s isolate n1\n2s on n1 put a b\n\
                 2.1s when log n1 9 2 look logs n1 9 note here\n3s end\n";
-    let steps = play(&Scenario::parse(text).expect("it can be read"));
-    let false_claims = |text| claims::false_claims(text, &steps[0].view);
+    let notes = play(&Scenario::parse(text).expect("it can be read"));
+    let false_claims = |text| claims::false_claims(text, &notes[0].view);
     let true_text =
         "n1 is the leader in term 2, and n1 is isolated. Entry 9 is on one of three disks.";
     assert_eq!(false_claims(true_text), [""; 0]);
@@ -251,8 +251,8 @@ fn every_text_fits_its_place_on_the_screen() {
 }
 
 #[test]
-fn the_first_step_announces_an_injected_bug() {
-    // The wording of `stale-read` names its bug in the last step.
+fn the_first_note_announces_an_injected_bug() {
+    // The wording of `stale-read` names its bug in the last note.
     for (name, scenario) in stories().into_iter().filter(|(name, _)| name != "stale-read") {
         for version in versions(scenario) {
             let first = remarks(&version).next().map(|(_, remark)| remark);
@@ -264,7 +264,7 @@ fn the_first_step_announces_an_injected_bug() {
 }
 
 #[test]
-fn every_step_waits_for_a_condition() {
+fn every_note_waits_for_a_condition() {
     for (name, scenario) in stories() {
         for line in &scenario.lines {
             let is_timed = match &line.statement {
@@ -280,7 +280,7 @@ fn every_step_waits_for_a_condition() {
 }
 
 #[test]
-fn the_last_step_comes_after_the_last_action() {
+fn the_last_note_comes_after_the_last_action() {
     for (name, scenario) in stories() {
         let acts = |line: &Line| {
             let Statement::At(_, action) = &line.statement else { return false };
@@ -288,6 +288,6 @@ fn the_last_step_comes_after_the_last_action() {
         };
         let is_told = |line: &Line| matches!(line.statement, Statement::Say(..));
         let place = |is_it: &dyn Fn(&Line) -> bool| scenario.lines.iter().rposition(is_it);
-        assert!(place(&acts) < place(&is_told), "{name} has an action after its last step");
+        assert!(place(&acts) < place(&is_told), "{name} has an action after its last note");
     }
 }

@@ -12,7 +12,7 @@ use sim_tools::viewer::{Viewer, cluster_view};
 
 use crate::support::world;
 
-/// A story that is being played, with a viewer that keeps its caches from step to step as the page's does.
+/// A story that is being played, with a viewer that keeps its caches from note to note as the page's does.
 struct Story(Timeline, Viewer);
 
 impl Story {
@@ -30,11 +30,11 @@ impl Story {
         self.0.shown()
     }
 
-    /// Plays to the step whose sentence has these words, and returns what its panel is given.
+    /// Plays to the note whose sentence has these words, and returns what its panel is given.
     fn at(&mut self, words: &str) -> (Option<WalRow>, ZookeeperView) {
         let told = |story: &Story| story.world().narration().unwrap();
         while !told(self).text.contains(words) {
-            assert!(told(self).number < told(self).of, "no later step says {words:?}");
+            assert!(told(self).number < told(self).of, "no later note says {words:?}");
             self.0.step().unwrap();
         }
         let look = told(self).look.unwrap();

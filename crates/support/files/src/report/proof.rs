@@ -14,8 +14,6 @@ pub struct Proof {
     /// The verdict.
     #[serde(flatten)]
     pub status: Status,
-    /// A proof takes no file on trust. Scripts check that this list is empty.
-    assumes: [String; 0],
     /// The names of the backups and other members that have the same data, in order.
     pub matches: Vec<String>,
     /// Consequences of a loss, and limits of a proof, most important first. Each is a sentence without its period.
@@ -84,7 +82,7 @@ pub enum Through {
 
 impl Proof {
     fn new(status: Status, support: Support) -> Proof {
-        Proof { status, assumes: [], matches: Vec::new(), notes: Vec::new(), advice: None, support }
+        Proof { status, matches: Vec::new(), notes: Vec::new(), advice: None, support }
     }
 
     /// See [`Status::Proved`].

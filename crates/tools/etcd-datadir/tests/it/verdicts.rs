@@ -34,7 +34,7 @@ pub(crate) fn checksums(directory: &DataDir) -> Value {
 #[track_caller]
 pub(crate) fn assert_matches(proof: &Proof, names: &[&str]) {
     let reason = format!("Matches {}. {NEEDS_LOG}", names.join(" and "));
-    let expected = json!({"status": "unproved", "reason": reason, "assumes": [], "matches": names});
+    let expected = json!({"status": "unproved", "reason": reason, "matches": names});
     assert_eq!(json!(proof), expected);
     assert_eq!(proof.line().to_string(), reason);
 }
@@ -284,7 +284,7 @@ fn verdicts_call_a_healthy_backup_intact_also_after_a_repair() {
     let mut found = backup.verify(None);
     backup.prove(&mut found, &[]);
     assert!(found.is_clean() && found.warnings.is_empty(), "{found:?}");
-    let expected = json!({"status": "unproved", "reason": INTACT, "assumes": [], "matches": []});
+    let expected = json!({"status": "unproved", "reason": INTACT, "matches": []});
     assert_eq!(json!(found.proof), expected);
     let repaired = backup.repair(None, 0, Vec::new()).unwrap();
     assert_eq!(json!(repaired.proof), expected);

@@ -15,12 +15,12 @@ use yew::prelude::*;
 use crate::model::directory::ReadingEvent;
 use crate::words;
 
-use super::reader::{PathAndFile, Reader};
+use super::directory_viewer::{DirectoryViewer, PathAndFile};
 
 /// Opens files that are dropped anywhere on the page.
 #[hook]
-pub(crate) fn use_drop(reader: &Reader) {
-    let reader = reader.clone();
+pub(crate) fn use_drop(viewer: &DirectoryViewer) {
+    let viewer = viewer.clone();
     use_effect_with((), move |()| {
         let document = web_sys::window().and_then(|window| window.document());
         let document = document.expect("the page is a document");
@@ -47,7 +47,7 @@ pub(crate) fn use_drop(reader: &Reader) {
                 if let Some(dropped) = transfer(event).filter(has_files) {
                     event.prevent_default();
                     show_target(false);
-                    take(&reader, &dropped);
+                    take(&viewer, &dropped);
                 }
             });
         move || drop((over, away, drop_it))
@@ -75,21 +75,21 @@ fn has_files(dragged: &DataTransfer) -> bool {
 }
 
 /// Entries are available only during the event, so collect them now and read them later.
-fn take(reader: &Reader, dropped: &DataTransfer) {
+fn take(viewer: &DirectoryViewer, dropped: &DataTransfer) {
     let items = dropped.items();
     let entry = |n| items.get(n).and_then(|item| item.webkit_get_as_entry().ok().flatten());
     let entries: Vec<FileSystemEntry> = (0..items.length()).filter_map(entry).collect();
-    let reader = reader.clone();
+    let viewer = viewer.clone();
     spawn_local(async move {
         let name = match &entries[..] {
             [one] => one.name(),
             several => words::files(several.len()),
         };
         match walk(entries).await {
-            Ok(files) => reader.open_and_forget(name, files),
+            Ok(files) => viewer.open_and_forget(name, files),
             Err(why) => {
-                reader.dispatch(ReadingEvent::Opening(name));
-                reader.dispatch(ReadingEvent::Failed(why));
+                viewer.dispatch(ReadingEvent::Opening(name));
+                viewer.dispatch(ReadingEvent::Failed(why));
             }
         }
     });
@@ -139,9 +139,9 @@ async fn inside(folder: &FileSystemDirectoryEntry) -> Result<Vec<FileSystemEntry
 }
 
 /// Opens the files selected in a file input.
-pub(crate) fn open_list(reader: &Reader, list: &FileList) {
+pub(crate) fn open_list(viewer: &DirectoryViewer, list: &FileList) {
     if let Some((name, files)) = selection(list) {
-        reader.open_and_forget(name, files);
+        viewer.open_and_forget(name, files);
     }
 }
 

@@ -1,4 +1,4 @@
-//! The UI's side effects: all access to the worker, the reader, the searcher and the browser.
+//! The UI's side effects: all access to the worker, the directory viewer, the searcher and the browser.
 //!
 //! A component gets [`Actions`] from [`use_actions`]. It can then dispatch a page event, send a command to the worker,
 //! or call a function in a submodule.
@@ -8,6 +8,7 @@ pub(crate) mod attempts;
 pub(crate) mod browser;
 pub(crate) mod crash_test;
 mod decoder;
+pub(crate) mod directory_viewer;
 pub(crate) mod draft;
 pub(crate) mod files;
 pub(crate) mod in_view;
@@ -17,7 +18,6 @@ pub(crate) mod live;
 pub(crate) mod navigation;
 pub(crate) mod picture;
 pub(crate) mod presence;
-pub(crate) mod reader;
 pub(crate) mod scenarios;
 pub(crate) mod searcher;
 pub(crate) mod sessions;
@@ -41,7 +41,7 @@ use crate::model::page::{Page, PageEvent};
 use crate::words::{self, EngineText};
 use web_protocol::{Answer, Command, Refusal, Request, RequestId};
 
-use reader::Reader;
+use directory_viewer::DirectoryViewer;
 use searcher::Searcher;
 use table::Action;
 
@@ -53,7 +53,7 @@ pub(crate) struct Actions {
     newest: Rc<RefCell<UseReducerHandle<Page>>>,
     /// `None` if the worker could not start. The UI then shows an error, and commands are dropped.
     worker: Option<Bridge>,
-    reader: Reader,
+    directory_viewer: DirectoryViewer,
     searcher: Searcher,
 }
 
@@ -68,12 +68,12 @@ impl Actions {
     pub(crate) fn new(page: &UseReducerHandle<Page>, worker: Option<Bridge>) -> Actions {
         let newest = Rc::new(RefCell::new(page.clone()));
         let page = page.dispatcher();
-        let reader = Reader::new(page.clone(), worker.clone());
-        Actions { page, newest, worker, reader, searcher: Searcher::default() }
+        let directory_viewer = DirectoryViewer::new(page.clone(), worker.clone());
+        Actions { page, newest, worker, directory_viewer, searcher: Searcher::default() }
     }
 
-    pub(crate) fn reader(&self) -> &Reader {
-        &self.reader
+    pub(crate) fn directory_viewer(&self) -> &DirectoryViewer {
+        &self.directory_viewer
     }
 
     pub(crate) fn searcher(&self) -> &Searcher {
@@ -333,7 +333,7 @@ impl Actions {
             };
             let files: Result<Vec<_>, JsValue> = files.into_iter().map(file).collect();
             match files {
-                Ok(files) => actions.reader.open_disk(node, files).await,
+                Ok(files) => actions.directory_viewer.open_disk(node, files).await,
                 Err(error) => actions.dispatch(PageEvent::Refused(format!("{error:?}").into())),
             }
         });

@@ -33,7 +33,7 @@ pub(crate) fn hello(address: &Address, is_embedded: bool) -> Option<Command> {
 /// Follows the URL, and writes the address of the layout into it.
 #[hook]
 pub(crate) fn use_address(page: &Page, actions: &Actions) {
-    let reader = actions.reader().clone();
+    let viewer = actions.directory_viewer().clone();
     // The first render does not know its address yet.
     let (actions, was_loading) = (actions.clone(), use_mut_ref(|| None));
     use_effect_with((), move |()| {
@@ -66,7 +66,7 @@ pub(crate) fn use_address(page: &Page, actions: &Actions) {
         let waits =
             *is_loading && wanted.as_ref().is_some_and(|it| !browser::address().is_left_for(it));
         if let Some(was_loading) = was_loading.replace(Some(*is_loading)).filter(|_| !waits) {
-            write(wanted.as_ref(), was_loading, reader.has_sample());
+            write(wanted.as_ref(), was_loading, viewer.has_sample());
         }
     });
 }
@@ -97,7 +97,7 @@ pub(crate) fn open(actions: &Actions, address: Address) {
     }
     actions.dispatch(PageEvent::Close);
     if page.reading.covers() && !matches!(address, Address::Directory(_) | Address::Sample(..)) {
-        actions.reader().close();
+        actions.directory_viewer().close();
     }
     let open = page.reading.directory();
     match address {
@@ -106,9 +106,9 @@ pub(crate) fn open(actions: &Actions, address: Address) {
         Address::Bare | Address::Workbench => return_to_workbench(actions),
         Address::Course => open_list(actions, Layout::Course),
         Address::Gallery { shows_all } => open_list(actions, Layout::Gallery { shows_all }),
-        Address::Story { name, step } => open_story(actions, name, step),
+        Address::Story { name, note } => open_story(actions, name, note),
         Address::Directory(Some(tab)) if open.is_some() => show_tab(actions, tab),
-        Address::Directory(_) => actions.reader().choose(),
+        Address::Directory(_) => actions.directory_viewer().choose(),
         Address::Sample(folder, tab) if open.is_some_and(|it| it.description.name == folder) => {
             show_tab(actions, tab);
         }
@@ -131,15 +131,19 @@ pub(crate) fn open_sample(actions: &Actions, folder: String) {
 /// Shows a tab of the open directory, if it has that tab.
 pub(super) fn show_tab(actions: &Actions, Place { tab, object }: Place) {
     let is_offered = match tab {
-        Look::Objects | Look::Compare => actions.reader().is_decoding(),
+        Look::Objects | Look::Compare => actions.directory_viewer().is_decoding(),
         Look::Overview | Look::Records | Look::Keys | Look::Export => true,
         Look::Pages => {
             actions.page().reading.directory().is_some_and(|it| it.looks().contains(&tab))
         }
     };
-    actions.reader().dispatch(ReadingEvent::Look(if is_offered { tab } else { Look::Overview }));
+    actions.directory_viewer().dispatch(ReadingEvent::Look(if is_offered {
+        tab
+    } else {
+        Look::Overview
+    }));
     if is_offered && !object.is_empty() {
-        actions.reader().dispatch(ReadingEvent::Object(object));
+        actions.directory_viewer().dispatch(ReadingEvent::Object(object));
     }
 }
 
@@ -212,51 +216,51 @@ fn open_list(actions: &Actions, layout: Layout) {
     });
 }
 
-fn open_story(actions: &Actions, name: String, step: Option<u32>) {
+fn open_story(actions: &Actions, name: String, note: Option<u32>) {
     let page = actions.page();
     let origin = Origin::of_story(&name);
-    if let Some(step) = step
+    if let Some(note) = note
         && page.navigation.origin == origin
         && page.narration().is_some()
     {
         actions.dispatch(PageEvent::Go(Layout::Story));
-        return story::go(actions, step, false);
+        return story::go(actions, note, false);
     }
     match &page.draft {
         Some(draft) if origin == Origin::Draft => {
-            start_draft(actions, draft.text.to_string(), step);
+            start_draft(actions, draft.text.to_string(), note);
         }
-        Some(_) | None => start_story(actions, name, step),
+        Some(_) | None => start_story(actions, name, note),
     }
 }
 
 /// Opens a story of the site.
-fn start_story(actions: &Actions, name: String, step: Option<u32>) {
-    leave_for_story(actions, &name, step);
+fn start_story(actions: &Actions, name: String, note: Option<u32>) {
+    leave_for_story(actions, &name, note);
     let opener = actions.clone();
     actions.spawn(async move {
         let found = match scenarios::all(&opener).await {
             Ok(all) => story_text(&all, &name),
             Err(why) => return opener.dispatch(PageEvent::Missing(why)),
         };
-        if let Err(why) = async { load_story(&opener, &name, found?, step).await }.await {
+        if let Err(why) = async { load_story(&opener, &name, found?, note).await }.await {
             refuse_story(&opener, &name, why);
         }
     });
 }
 
-/// Runs the draft: as a story if it has steps, or else in the workbench. A text with an error opens in the editor.
-pub(crate) fn start_draft(actions: &Actions, text: String, step: Option<u32>) {
-    leave_for_story(actions, DRAFT, step);
+/// Runs the draft: as a story if it has notes, or else in the workbench. A text with an error opens in the editor.
+pub(crate) fn start_draft(actions: &Actions, text: String, note: Option<u32>) {
+    leave_for_story(actions, DRAFT, note);
     let opener = actions.clone();
     actions.spawn(async move {
         if let Err(why) = load(&opener, text).await {
             refuse_story(&opener, DRAFT, why);
             return opener.dispatch(PageEvent::Open(Card::Editor));
         }
-        let first = opener.request(Request::StopAtLine(0)).await;
-        if let Ok(Answer::Stop(Some(_))) = first {
-            show_step(&opener, step);
+        let first = opener.request(Request::NoteAtLine(0)).await;
+        if let Ok(Answer::Note(Some(_))) = first {
+            show_note(&opener, note);
         } else {
             opener.dispatch(PageEvent::DraftInWorkbench);
             opener.send(Command::Play { speed: None });
@@ -264,8 +268,8 @@ pub(crate) fn start_draft(actions: &Actions, text: String, step: Option<u32>) {
     });
 }
 
-fn leave_for_story(actions: &Actions, name: &str, step: Option<u32>) {
-    actions.leave(PageEvent::Loading(Origin::of_story(name), step.unwrap_or(1).max(1)));
+fn leave_for_story(actions: &Actions, name: &str, note: Option<u32>) {
+    actions.leave(PageEvent::Loading(Origin::of_story(name), note.unwrap_or(1).max(1)));
 }
 
 fn refuse_story(actions: &Actions, name: &str, why: Phrase) {
@@ -274,7 +278,7 @@ fn refuse_story(actions: &Actions, name: &str, why: Phrase) {
     actions.dispatch(PageEvent::Refused(why));
 }
 
-/// Returns the text of a story of the site, and whether it has steps.
+/// Returns the text of a story of the site, and whether it has notes.
 fn story_text(all: &[Scenario], name: &str) -> Result<(String, bool), Phrase> {
     let (scenario, is_fixed) = named(all, name).ok_or_else(|| words::no_story(name))?;
     let text = if is_fixed { words::fixed(scenario) } else { scenario.text.clone() };
@@ -291,12 +295,12 @@ fn redirect(story: &str, address: &Address) {
 async fn load_story(
     actions: &Actions,
     name: &str,
-    (text, has_steps): (String, bool),
-    step: Option<u32>,
+    (text, has_notes): (String, bool),
+    note: Option<u32>,
 ) -> Result<(), Phrase> {
     load(actions, text).await?;
-    if has_steps {
-        show_step(actions, step);
+    if has_notes {
+        show_note(actions, note);
     } else {
         redirect(name, &Address::Workbench);
         actions.dispatch(PageEvent::Go(Layout::Workbench));
@@ -305,9 +309,9 @@ async fn load_story(
     Ok(())
 }
 
-fn show_step(actions: &Actions, step: Option<u32>) {
-    let is_animated = step.is_none() && !browser::prefers_stillness();
-    actions.send(Command::GoToStop { number: step.unwrap_or(1), is_animated });
+fn show_note(actions: &Actions, note: Option<u32>) {
+    let is_animated = note.is_none() && !browser::prefers_stillness();
+    actions.send(Command::GoToNote { number: note.unwrap_or(1), is_animated });
 }
 
 async fn load(actions: &Actions, text: String) -> Result<(), Phrase> {

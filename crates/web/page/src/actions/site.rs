@@ -18,7 +18,7 @@ use crate::model::directory::ReadingEvent;
 use crate::model::page::{Page, PageEvent, Worker};
 use crate::model::sources::{self, Source};
 use crate::words;
-use web_protocol::reader::SAMPLES;
+use web_protocol::directory::SAMPLES;
 
 use super::{Actions, browser};
 
@@ -101,9 +101,9 @@ pub(super) fn show_sources(actions: &Actions) {
 
 /// Opens a sample directory at its verdict. All samples are folders in one archive.
 pub(super) fn open_sample(actions: &Actions, folder: String, place: Place) {
-    let (actions, reader) = (actions.clone(), actions.reader().clone());
-    reader.dispatch(ReadingEvent::Opening(folder.clone()));
-    actions.reader().clone().open_with(async move {
+    let (actions, viewer) = (actions.clone(), actions.directory_viewer().clone());
+    viewer.dispatch(ReadingEvent::Opening(folder.clone()));
+    actions.directory_viewer().clone().open_with(async move {
         let name = "samples";
         let file = load(name).await.and_then(|bytes| {
             browser::file(name, 0, &bytes).map_err(|error| format!("{error:?}").into())
@@ -111,15 +111,15 @@ pub(super) fn open_sample(actions: &Actions, folder: String, place: Place) {
         match file {
             Ok(file) => {
                 // Without a name for the archive, the directory is named after its folder.
-                reader.hold(String::new(), vec![(SAMPLES.to_owned(), file)]);
+                viewer.hold(String::new(), vec![(SAMPLES.to_owned(), file)]);
                 // The UI shows an error.
-                if reader.open_below(&format!("{folder}/")).await.is_ok()
+                if viewer.open_below(&format!("{folder}/")).await.is_ok()
                     && place != Place::default()
                 {
                     super::navigation::show_tab(&actions, place);
                 }
             }
-            Err(why) => reader.dispatch(ReadingEvent::Failed(why)),
+            Err(why) => viewer.dispatch(ReadingEvent::Failed(why)),
         }
     });
 }

@@ -17,13 +17,13 @@ use web_protocol::{Answer, Command, ExerciseAct, Move, Request};
 
 use super::{Actions, attempts, browser, navigation, table};
 
-/// Goes to a step, counted from 1.
-pub(crate) fn go(actions: &Actions, step: u32, is_animated: bool) {
-    let Some(steps) = actions.page().narration().map(|narration| narration.of) else { return };
-    let number = step.clamp(1, steps);
-    actions.dispatch(PageEvent::Story(StoryEvent::Step(number)));
+/// Goes to a note, counted from 1.
+pub(crate) fn go(actions: &Actions, note: u32, is_animated: bool) {
+    let Some(notes) = actions.page().narration().map(|narration| narration.of) else { return };
+    let number = note.clamp(1, notes);
+    actions.dispatch(PageEvent::Story(StoryEvent::Note(number)));
     let is_animated = is_animated && !browser::prefers_stillness();
-    actions.send(Command::GoToStop { number, is_animated });
+    actions.send(Command::GoToNote { number, is_animated });
 }
 
 pub(super) fn back(actions: &Actions) {
@@ -32,7 +32,7 @@ pub(super) fn back(actions: &Actions) {
         return walk(actions, way_through(&page, Move::Previous));
     }
     let is_after = page.story.has_arrived() && page.story.is_between;
-    go(actions, page.story.step.saturating_sub((!is_after).into()), false);
+    go(actions, page.story.note.saturating_sub((!is_after).into()), false);
 }
 
 /// Returns the command that takes the reader of a run without notes to the previous or the next thing to see.
@@ -72,7 +72,7 @@ pub(crate) fn read(actions: &Actions) {
     }
 }
 
-/// Skips the animation if there is one. Otherwise goes to the next step, or from the last step to the next story or
+/// Skips the animation if there is one. Otherwise goes to the next note, or from the last note to the next story or
 /// to the beginning.
 pub(super) fn next(actions: &Actions) {
     let page = actions.page();
@@ -97,7 +97,7 @@ pub(super) fn next(actions: &Actions) {
     }
 }
 
-/// Goes on if the step asks for a click on this server.
+/// Goes on if the note asks for a click on this server.
 pub(crate) fn clicked(actions: &Actions, node: Node) {
     let page = actions.page();
     let asked = page
@@ -111,7 +111,7 @@ pub(crate) fn clicked(actions: &Actions, node: Node) {
     }
 }
 
-/// Opens the run in the workbench, with the task of the step.
+/// Opens the run in the workbench, with the task of the note.
 pub(crate) fn try_it(actions: &Actions) {
     let page = actions.page();
     let task = page.narration().and_then(|narration| narration.task.clone());
@@ -178,11 +178,11 @@ pub(crate) fn frame_fragment(page: &Page) -> Option<String> {
 pub(super) fn settle(actions: &Actions) {
     let page = actions.page();
     if !page.story.has_arrived() {
-        go(actions, page.story.step, false);
+        go(actions, page.story.note, false);
     }
 }
 
-/// Copies the address of the step and offers its frame. A story that is not on the site, and an attempt at an exercise, have only a link to its run.
+/// Copies the address of the note and offers its frame. A story that is not on the site, and an attempt at an exercise, have only a link to its run.
 pub(crate) fn copy_link(actions: &Actions) {
     let page = actions.page();
     let has_typed = page.exercise().is_some_and(|attempt| !attempt.entries.is_empty());
@@ -205,7 +205,7 @@ pub(crate) fn copy_link(actions: &Actions) {
 pub(crate) fn sequel(page: &Page) -> Address {
     let next =
         page.scenarios.as_ref().zip(page.listed()).and_then(|(all, one)| course::sequel(all, one));
-    page.fixed_step().or_else(|| Some(Address::story(&next?.name))).unwrap_or_else(|| list(page))
+    page.fixed_note().or_else(|| Some(Address::story(&next?.name))).unwrap_or_else(|| list(page))
 }
 
 /// Returns the list that the open story or challenge belongs to.

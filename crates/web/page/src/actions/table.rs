@@ -556,7 +556,7 @@ fn close(Now { actions, page, .. }: &Now) {
     match page {
         _ if close_menu() => {}
         Page { card: Some(_), .. } => actions.dispatch(PageEvent::Close),
-        Page { reading, .. } if reading.covers() => actions.reader().close(),
+        Page { reading, .. } if reading.covers() => actions.directory_viewer().close(),
         _ if page.reads_run() && page.story.lists_steps => {
             actions.dispatch(PageEvent::Story(StoryEvent::ListSteps(false)));
         }

@@ -38,7 +38,7 @@ use web_protocol::{
     Answer, Booted, Command, Envelope, Event, Frame, Opening, Refusal, RequestId, RunId, Target,
 };
 
-/// Spawns a web worker, such as `worker` or `reader`. The document holds the script's file name, which contains a
+/// Spawns a web worker, such as `worker` or `decoder`. The document holds the script's file name, which contains a
 /// content hash so that builds are never mixed. `part` becomes the worker's name.
 pub(crate) fn spawn(program: &str, part: &str) -> Result<Worker, JsValue> {
     if let Some(worker) = started_early().filter(|_| program == SIMULATOR && part.is_empty()) {

@@ -61,10 +61,10 @@ pub(crate) enum Address {
     Gallery {
         shows_all: bool,
     },
-    /// A scenario of the gallery or the editor's draft, at a step counted from 1. Without a step it plays from its beginning.
+    /// A scenario of the gallery or the editor's draft, at a note counted from 1. Without a note it plays from its beginning.
     Story {
         name: String,
-        step: Option<u32>,
+        note: Option<u32>,
     },
     /// A tab of the open data directory, or the screen that opens one.
     Directory(Option<Place>),
@@ -101,8 +101,8 @@ impl Address {
                 let (folder, place) = rest.split_once('/').unwrap_or((rest, ""));
                 Address::Sample(folder.to_owned(), Place::parse(place).unwrap_or_default())
             }
-            (name, step) if is_name(name) && is_name(step) => {
-                Address::Story { name: name.to_owned(), step: step.parse().ok() }
+            (name, note) if is_name(name) && is_name(note) => {
+                Address::Story { name: name.to_owned(), note: note.parse().ok() }
             }
             _ => Address::Link(hash.to_owned()),
         }
@@ -110,7 +110,7 @@ impl Address {
 
     /// Returns the address of a story's beginning.
     pub(crate) fn story(name: &str) -> Address {
-        Address::Story { name: name.to_owned(), step: None }
+        Address::Story { name: name.to_owned(), note: None }
     }
 
     /// Whether it is a link that opens in the reader.
@@ -118,7 +118,7 @@ impl Address {
         matches!(self, Address::Link(hash) if !hash.ends_with(IN_WORKBENCH))
     }
 
-    /// Returns whether going to `next` is a new entry in the browser's history. Steps of a story and objects are not.
+    /// Returns whether going to `next` is a new entry in the browser's history. Notes of a story and objects are not.
     pub(crate) fn is_left_for(&self, next: &Address) -> bool {
         match (self, next) {
             (Address::Story { name, .. }, Address::Story { name: other, .. }) => name != other,
@@ -161,8 +161,8 @@ impl fmt::Display for Address {
             Address::Course => f.write_str("#course"),
             Address::Gallery { shows_all: false } => f.write_str("#stories"),
             Address::Gallery { shows_all: true } => f.write_str("#stories/all"),
-            Address::Story { name, step: None } => write!(f, "#{name}"),
-            Address::Story { name, step: Some(step) } => write!(f, "#{name}/{step}"),
+            Address::Story { name, note: None } => write!(f, "#{name}"),
+            Address::Story { name, note: Some(note) } => write!(f, "#{name}/{note}"),
             Address::Directory(None) => f.write_str("#directory"),
             Address::Directory(Some(place)) => write!(f, "#directory/{place}"),
             Address::Sample(folder, Place { tab: Look::Overview, .. }) => {
@@ -205,8 +205,8 @@ mod tests {
     }
 
     #[test]
-    fn a_mistyped_step_opens_the_story_and_other_text_is_a_link() {
-        let story = Address::Story { name: "split".into(), step: None };
+    fn a_mistyped_note_opens_the_story_and_other_text_is_a_link() {
+        let story = Address::Story { name: "split".into(), note: None };
         for hash in ["#split/", "#split/x", "#split/-1", "#split/99999999999"] {
             assert_eq!(Address::parse(hash), story, "{hash}");
         }
@@ -233,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn the_steps_of_a_story_are_one_entry_of_the_history() {
+    fn the_notes_of_a_story_are_one_entry_of_the_history() {
         let is_left = |from, to| Address::parse(from).is_left_for(&Address::parse(to));
         assert!(!is_left("#split", "#split/1") && !is_left("#s1=x", ""));
         assert!(

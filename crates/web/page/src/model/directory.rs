@@ -8,11 +8,11 @@ use phrase::{Phrase, say};
 use sim_view::{KeyView, WalRow};
 
 use web_protocol::decoder::{Overview, Reply, Tab};
-use web_protocol::element::{Element, OBJECT};
-use web_protocol::reader::{
-    Description, Diagnosis, Keys, Nodes, Pieces, Question, ReaderReply, Records, Repaired, Rewrite,
-    Server, Written,
+use web_protocol::directory::{
+    Description, Diagnosis, DirectoryReply, Keys, Nodes, Pieces, Question, Records, Repaired,
+    Rewrite, Server, Written,
 };
+use web_protocol::element::{Element, OBJECT};
 
 /// Rows per list window.
 pub(crate) const ROWS: u32 = 200;
@@ -83,7 +83,7 @@ pub(crate) enum RewriteProgress {
     Working,
     /// Failed, for this reason.
     Refused(Phrase),
-    /// Finished. The reader holds the resulting file.
+    /// Finished. The directory viewer holds the resulting file.
     Made(Rc<Written>),
 }
 
@@ -104,7 +104,7 @@ pub(crate) struct Kubernetes {
 /// The directory that is open.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct Directory {
-    /// Has only the name while the reader is still inspecting files whose Kubernetes objects are already shown.
+    /// Has only the name while the directory viewer is still inspecting files whose Kubernetes objects are already shown.
     pub(crate) description: Rc<Description>,
     pub(crate) kubernetes: Option<Rc<Kubernetes>>,
     /// The selected tab.
@@ -129,9 +129,9 @@ pub(crate) struct Directory {
     pub(crate) last_key: Option<String>,
     /// The expanded keys and nodes.
     pub(crate) open_keys: Set<String>,
-    /// The full values of expanded keys, as they arrive from the reader.
+    /// The full values of expanded keys, as they arrive from the directory viewer.
     pub(crate) whole_keys: Map<String, KeyView>,
-    /// The verdict, once the reader has sent it.
+    /// The verdict, once the directory viewer has sent it.
     pub(crate) diagnosis: Option<Rc<Diagnosis>>,
     /// The diagram of the finding that the user selected, replacing the verdict's diagram.
     pub(crate) picture: Option<Rc<Vec<Element>>>,
@@ -156,10 +156,10 @@ pub(crate) enum ReadingEvent {
     Choose,
     /// The named directory started loading.
     Opening(String),
-    /// Opening failed, or the reader crashed.
+    /// Opening failed, or the directory viewer crashed.
     Failed(Phrase),
-    /// The reader answered a question or, with `None`, finished opening.
-    Reply(Option<Question>, ReaderReply),
+    /// The directory viewer answered a question or, with `None`, finished opening.
+    Reply(Option<Question>, DirectoryReply),
     /// The decoder sent a message.
     Decoded(Reply),
     /// Text from the decoder was copied.
@@ -186,7 +186,7 @@ impl Reading {
         if let Reading::Open(directory) = self { Some(directory) } else { None }
     }
 
-    /// Applies an event. Late messages from a closed directory's reader are ignored.
+    /// Applies an event. Late messages from a closed directory's directory viewer are ignored.
     #[must_use]
     pub(crate) fn after(self, event: ReadingEvent) -> Reading {
         match (self, event) {
@@ -196,25 +196,26 @@ impl Reading {
             (Reading::Open(directory), ReadingEvent::Failed(why)) => {
                 Reading::Refused(directory.description.name.clone(), why)
             }
-            (Reading::Opening(_), ReadingEvent::Reply(None, ReaderReply::Opened(description))) => {
-                Reading::Open(Box::new(Directory::new(*description)))
-            }
+            (
+                Reading::Opening(_),
+                ReadingEvent::Reply(None, DirectoryReply::Opened(description)),
+            ) => Reading::Open(Box::new(Directory::new(*description))),
             (
                 Reading::Opening(name),
                 ReadingEvent::Failed(why)
-                | ReadingEvent::Reply(None | Some(Question::Boot), ReaderReply::Refused(why)),
+                | ReadingEvent::Reply(None | Some(Question::Boot), DirectoryReply::Refused(why)),
             ) => Reading::Refused(name, why),
             (
                 Reading::Opening(name),
-                ReadingEvent::Reply(None, ReaderReply::Several { folders, .. }),
+                ReadingEvent::Reply(None, DirectoryReply::Several { folders, .. }),
             ) => Reading::Several(name, folders, None),
             (
                 Reading::Several(name, folders, _),
-                ReadingEvent::Reply(_, ReaderReply::Diagram(members)),
+                ReadingEvent::Reply(_, DirectoryReply::Diagram(members)),
             ) => Reading::Several(name, folders, Some(Ok(members))),
             (
                 Reading::Several(name, folders, _),
-                ReadingEvent::Failed(why) | ReadingEvent::Reply(_, ReaderReply::Refused(why)),
+                ReadingEvent::Failed(why) | ReadingEvent::Reply(_, DirectoryReply::Refused(why)),
             ) => Reading::Several(name, folders, Some(Err(why))),
             (Reading::Opening(name), event @ ReadingEvent::Decoded(_)) => {
                 let directory = Directory::new(Description { name, ..Description::default() });
@@ -234,7 +235,7 @@ impl Directory {
         Directory { description: Rc::new(description), ..Directory::default() }
     }
 
-    /// Whether the reader has opened the files.
+    /// Whether the directory viewer has opened the files.
     pub(crate) fn is_inspected(&self) -> bool {
         !self.description.overview.kind.is_empty()
     }
@@ -367,68 +368,71 @@ impl Directory {
         }
     }
 
-    fn told(&mut self, question: Option<&Question>, told: ReaderReply) {
+    fn told(&mut self, question: Option<&Question>, told: DirectoryReply) {
         match (question, told) {
             (Some(Question::Reveal(is_revealed)), _) => {
                 (self.is_revealed, self.whole_keys) = (*is_revealed, Map::new());
             }
-            (_, ReaderReply::Opened(description)) => self.description = Rc::new(*description),
-            (_, ReaderReply::Records(records)) => self.records = Rc::new(records),
-            (_, ReaderReply::Record { number, row }) => {
+            (_, DirectoryReply::Opened(description)) => self.description = Rc::new(*description),
+            (_, DirectoryReply::Records(records)) => self.records = Rc::new(records),
+            (_, DirectoryReply::Record { number, row }) => {
                 (self.record, self.refused) = (Some(Rc::new((number, *row))), None);
             }
-            (_, ReaderReply::Pieces(pieces)) => {
+            (_, DirectoryReply::Pieces(pieces)) => {
                 if self.pieces.as_ref().is_none_or(|known| known.file != pieces.file) {
                     self.piece = None;
                 }
                 (self.pieces, self.refused) = (Some(Rc::new(pieces)), None);
             }
-            (_, ReaderReply::Piece { number, piece }) => {
+            (_, DirectoryReply::Piece { number, piece }) => {
                 (self.piece, self.refused) = (Some(Rc::new((number, *piece))), None);
             }
-            (_, ReaderReply::Diagram(picture)) => self.picture = Some(Rc::new(picture)),
-            (_, ReaderReply::Written(written, None)) => {
+            (_, DirectoryReply::Diagram(picture)) => self.picture = Some(Rc::new(picture)),
+            (_, DirectoryReply::Written(written, None)) => {
                 self.exported = RewriteProgress::Made(Rc::new(*written));
             }
-            (_, ReaderReply::Written(written, Some(repaired))) => {
+            (_, DirectoryReply::Written(written, Some(repaired))) => {
                 let Repaired { description, diagnosis } = *repaired;
                 *self = Directory::new(description);
                 (self.diagnosis, self.copy) = (Some(Rc::new(diagnosis)), Some(Rc::new(*written)));
             }
-            (_, ReaderReply::Keys(keys)) => {
+            (_, DirectoryReply::Keys(keys)) => {
                 let shown = self.keys.as_ref().map(|keys| (keys.revision, keys.prefix.clone()));
                 if shown != Some((keys.revision, keys.prefix.clone())) {
                     (self.open_keys, self.whole_keys) = (Set::new(), Map::new());
                 }
                 (self.keys, self.keys_refused) = (Some(Rc::new(keys)), None);
             }
-            (_, ReaderReply::Nodes(nodes)) => {
+            (_, DirectoryReply::Nodes(nodes)) => {
                 (self.nodes, self.keys_refused) = (Some(Rc::new(nodes)), None);
             }
-            (_, ReaderReply::Key(key)) => _ = self.whole_keys.insert(key.key.clone(), *key),
-            (_, ReaderReply::Verified(diagnosis)) => {
+            (_, DirectoryReply::Key(key)) => _ = self.whole_keys.insert(key.key.clone(), *key),
+            (_, DirectoryReply::Verified(diagnosis)) => {
                 // A repair is specific to one release.
                 (self.repaired, self.picture) = (RewriteProgress::Not, None);
                 (self.diagnosis, self.refused) = (Some(Rc::new(*diagnosis)), None);
             }
-            (Some(Question::Make(rewrite)), ReaderReply::Refused(why)) => {
+            (Some(Question::Make(rewrite)), DirectoryReply::Refused(why)) => {
                 self.make(rewrite, RewriteProgress::Refused(why));
             }
-            (Some(Question::Keys { .. } | Question::Nodes { .. }), ReaderReply::Refused(why)) => {
+            (
+                Some(Question::Keys { .. } | Question::Nodes { .. }),
+                DirectoryReply::Refused(why),
+            ) => {
                 self.keys_refused = Some(why);
             }
-            (_, ReaderReply::Refused(why)) => self.refused = Some(why),
-            (Some(Question::Index { index }), ReaderReply::Found(None)) => {
+            (_, DirectoryReply::Refused(why)) => self.refused = Some(why),
+            (Some(Question::Index { index }), DirectoryReply::Found(None)) => {
                 self.refused = Some(say!("no entry has index {index} or a higher one"));
             }
-            // The reader handle responds to `Found` itself, by requesting the record.
+            // The directory viewer handle responds to `Found` itself, by requesting the record.
             (
                 _,
-                ReaderReply::Done
-                | ReaderReply::Found(_)
-                | ReaderReply::Several { .. }
-                | ReaderReply::Backup(_)
-                | ReaderReply::Bootable(_),
+                DirectoryReply::Done
+                | DirectoryReply::Found(_)
+                | DirectoryReply::Several { .. }
+                | DirectoryReply::Backup(_)
+                | DirectoryReply::Bootable(_),
             ) => {}
         }
     }
@@ -436,7 +440,7 @@ impl Directory {
 
 #[cfg(test)]
 mod tests {
-    use web_protocol::reader::Past;
+    use web_protocol::directory::Past;
 
     use super::*;
 
@@ -444,13 +448,13 @@ mod tests {
         let description = Description { name: "a.tar.gz".into(), ..Description::default() };
         Reading::Closed
             .after(ReadingEvent::Opening("a.tar.gz".into()))
-            .after(ReadingEvent::Reply(None, ReaderReply::Opened(Box::new(description))))
+            .after(ReadingEvent::Reply(None, DirectoryReply::Opened(Box::new(description))))
     }
 
     #[test]
     fn a_file_that_cannot_be_opened_is_refused_in_words_and_closing_returns_to_the_cluster() {
         let refused = Reading::Closed.after(ReadingEvent::Opening("x".into())).after(
-            ReadingEvent::Reply(None, ReaderReply::Refused("no data directory found".into())),
+            ReadingEvent::Reply(None, DirectoryReply::Refused("no data directory found".into())),
         );
         assert_eq!(refused, Reading::Refused("x".into(), "no data directory found".into()));
         assert!(refused.covers(), "the error is shown in the layout");
@@ -459,8 +463,10 @@ mod tests {
 
     #[test]
     fn several_directories_are_a_choice() {
-        let told =
-            ReaderReply::Several { why: Phrase::new(), folders: vec!["n1/".into(), "n2/".into()] };
+        let told = DirectoryReply::Several {
+            why: Phrase::new(),
+            folders: vec!["n1/".into(), "n2/".into()],
+        };
         let reading = Reading::Opening("x".into()).after(ReadingEvent::Reply(None, told));
         assert_eq!(reading, Reading::Several("x".into(), vec!["n1/".into(), "n2/".into()], None));
     }
@@ -475,10 +481,10 @@ mod tests {
             past: Past::default(),
         };
         let reading = open()
-            .after(ReadingEvent::Reply(Some(asked.clone()), ReaderReply::Keys(Keys::default())))
+            .after(ReadingEvent::Reply(Some(asked.clone()), DirectoryReply::Keys(Keys::default())))
             .after(ReadingEvent::Reply(
                 Some(asked),
-                ReaderReply::Refused("revision 99 is not there".into()),
+                DirectoryReply::Refused("revision 99 is not there".into()),
             ));
         let Reading::Open(directory) = reading else { panic!("it is open") };
         assert!(directory.keys.is_some() && directory.refused.is_none(), "{directory:?}");
@@ -496,11 +502,11 @@ mod tests {
         assert_eq!(repaired(&working), RewriteProgress::Working);
         let refused = working.after(ReadingEvent::Reply(
             Some(Question::Make(asked)),
-            ReaderReply::Refused("no tree is left".into()),
+            DirectoryReply::Refused("no tree is left".into()),
         ));
         assert_eq!(repaired(&refused), RewriteProgress::Refused("no tree is left".into()));
         let verified =
-            refused.after(ReadingEvent::Reply(None, ReaderReply::Verified(Box::default())));
+            refused.after(ReadingEvent::Reply(None, DirectoryReply::Verified(Box::default())));
         assert_eq!(repaired(&verified), RewriteProgress::Not);
     }
 
@@ -511,9 +517,12 @@ mod tests {
         let written = Written { name: "a-repaired.tar.gz".into(), bytes: 1, notes: Vec::new() };
         let told = |told| ReadingEvent::Reply(None, told);
         let reading = open()
-            .after(told(ReaderReply::Keys(Keys::default())))
-            .after(told(ReaderReply::Written(Box::new(written.clone()), Some(Box::new(repaired)))))
-            .after(told(ReaderReply::Verified(Box::default())));
+            .after(told(DirectoryReply::Keys(Keys::default())))
+            .after(told(DirectoryReply::Written(
+                Box::new(written.clone()),
+                Some(Box::new(repaired)),
+            )))
+            .after(told(DirectoryReply::Verified(Box::default())));
         let Reading::Open(copy) = reading else { panic!("it is open") };
         assert_eq!((&*copy.description.name, copy.copy.as_deref()), ("a-repaired", Some(&written)));
         assert!(copy.keys.is_none(), "the keys of the original are gone");
@@ -522,9 +531,9 @@ mod tests {
     #[test]
     fn another_file_takes_the_piece_that_was_shown_away() {
         let window =
-            |file: &str| ReaderReply::Pieces(Pieces { file: file.into(), ..Pieces::default() });
+            |file: &str| DirectoryReply::Pieces(Pieces { file: file.into(), ..Pieces::default() });
         let asked = Question::Piece { file: "db".into(), number: 3 };
-        let piece = ReaderReply::Piece { number: 3, piece: Box::default() };
+        let piece = DirectoryReply::Piece { number: 3, piece: Box::default() };
         let reading = open()
             .after(ReadingEvent::Reply(None, window("db")))
             .after(ReadingEvent::Reply(Some(asked), piece));
@@ -545,7 +554,7 @@ mod tests {
     }
 
     #[test]
-    fn objects_appear_before_the_reader_has_finished_and_a_screen_ends_with_its_tab() {
+    fn objects_appear_before_the_viewer_has_finished_and_a_screen_ends_with_its_tab() {
         let screen = |tab| ReadingEvent::Decoded(Reply::Screen(tab, Box::default()));
         let has_screen = |reading: &Reading| {
             let Reading::Open(directory) = reading else { panic!("{reading:?}") };
@@ -555,7 +564,7 @@ mod tests {
             .after(ReadingEvent::Decoded(Reply::Overview(Box::default())))
             .after(ReadingEvent::Decoded(Reply::ShowObjects))
             .after(screen(Tab::Objects))
-            .after(ReadingEvent::Reply(None, ReaderReply::Opened(Box::default())));
+            .after(ReadingEvent::Reply(None, DirectoryReply::Opened(Box::default())));
         assert!(has_screen(&objects));
         let left = objects.after(ReadingEvent::Look(Look::Compare));
         assert!(!has_screen(&left.after(screen(Tab::Objects))), "a late screen is dropped too");
@@ -571,9 +580,9 @@ mod tests {
     }
 
     #[test]
-    fn what_a_closed_reader_still_says_is_not_heard() {
+    fn what_a_closed_viewer_still_says_is_not_heard() {
         let asked = Question::Verify { release: String::new() };
-        let late = ReadingEvent::Reply(Some(asked), ReaderReply::Verified(Box::default()));
+        let late = ReadingEvent::Reply(Some(asked), DirectoryReply::Verified(Box::default()));
         assert_eq!(open().after(ReadingEvent::Close).after(late), Reading::Closed);
     }
 }

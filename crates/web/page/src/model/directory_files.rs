@@ -1,11 +1,11 @@
-//! Turns what the reader says of a data directory into the view that a server's pictures draw.
+//! Turns what the directory viewer says of a data directory into the view that a server's pictures draw.
 
 use files::report::Piece;
 use sim_view::{
     DiskFile, DiskLog, FileRole, Label, Mark, OpenedPage, OpenedRecord, RecordSlice, Revisions,
     StorageView, TickKind, TileState, WalRow,
 };
-use web_protocol::reader::{PageMap, Records};
+use web_protocol::directory::{PageMap, Records};
 
 /// The most records on each side of the selected record.
 const NEIGHBORS: usize = 4;

@@ -170,8 +170,8 @@ impl Page {
             (_, Origin::File) => Address::File,
             (Layout::Story, Origin::Draft | Origin::Story(_)) => Address::Story {
                 name: origin.story_name()?.to_owned(),
-                step: Some(self.story.step).filter(|step| {
-                    *step > 0
+                note: Some(self.story.note).filter(|note| {
+                    *note > 0
                         && !origin.story_name().is_some_and(|name| name.contains('/'))
                         && self.challenge().is_none()
                         && self.exercise().is_none()
@@ -212,13 +212,13 @@ impl Page {
     }
 
     /// Shows the layout of a run that the worker is asked to open.
-    pub(super) fn load(&mut self, origin: Origin, step: u32) {
+    pub(super) fn load(&mut self, origin: Origin, note: u32) {
         let is_story = origin.story_name().is_some();
         self.leave(if is_story { Layout::Story } else { Layout::Workbench });
         self.navigation.may_be_story = origin == Origin::File;
         self.navigation.is_loading = origin != Origin::Link;
         self.navigation.origin = origin;
-        self.story = Story { step, ..Story::default() };
+        self.story = Story { note, ..Story::default() };
     }
 
     /// Shows the layout of the link in the address.
@@ -295,7 +295,7 @@ impl Page {
     /// Describes the screen for a link: `workbench n2 wal console` or `story 3`.
     pub(crate) fn screen(&self) -> String {
         if self.navigation.layout == Layout::Story && !self.reads_run() {
-            return format!("story {}", self.story.step);
+            return format!("story {}", self.story.note);
         }
         let view = self.linked_view().map(|view| format!(" {}", view.id()));
         self.workbench_screen(self.drawer) + &view.unwrap_or_default()

@@ -1,4 +1,4 @@
-//! Converts between what the page shows and the [`Look`] of a note or of a story's step.
+//! Converts between what the page shows and the [`Look`] of a note.
 
 use sim_view::{HighlightView, Look, Node, PagePick, Staging, StateView};
 
@@ -44,7 +44,7 @@ impl Page {
         self.chosen.has_server = true;
     }
 
-    /// Shows the picture of a story's step.
+    /// Shows the picture of a story's note.
     pub(super) fn point_at(&mut self, look: &HighlightView, staging: &Staging) {
         self.selected = Some(look.node);
         let panel = self.engine.panel_named(&look.panel);

@@ -64,7 +64,7 @@ mod tests {
                 .unwrap();
         let mut timeline = Timeline::new(World::of_scenario(&scenario));
         let mut order_at = |step| {
-            while timeline.shown().is_before_stop(step) && timeline.step().is_some() {}
+            while timeline.shown().is_before_note(step) && timeline.step().is_some() {}
             let view = sim_tools::viewer::diagram(timeline.shown());
             let chart =
                 Chart::new(&view, &[Node(1), Node(2), Node(3)], view.until_ns, None, (600, 400));

@@ -1,4 +1,4 @@
-//! Tracks the user's position in a story or in the notes of a run, and selects the picture for each step.
+//! Tracks the user's position in a story or in the notes of a run, and selects the picture for each note.
 
 use std::rc::Rc;
 
@@ -15,19 +15,19 @@ use super::view_model::ViewModel;
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(crate) struct Story {
-    /// The step that is shown or is being approached, from 1; 0 is the story's description.
-    pub(crate) step: u32,
-    /// The step of the newest frame.
+    /// The note that is shown or is being approached, from 1; 0 is the story's description.
+    pub(crate) note: u32,
+    /// The note of the newest frame.
     pub(crate) reached: Option<u32>,
-    /// Whether that frame is after its step, and before the next.
+    /// Whether that frame is after its note, and before the next.
     pub(crate) is_between: bool,
     /// Whether the user is still at the moment that a link's sender has described.
     pub(crate) shows_summary: bool,
     /// Whether the reader of a run lists its steps.
     pub(crate) lists_steps: bool,
-    /// The position of the user's answer to this step's question.
+    /// The position of the user's answer to this note's question.
     pub(crate) answer: Option<usize>,
-    /// The server that the user clicked instead of the one that the step asks for.
+    /// The server that the user clicked instead of the one that the note asks for.
     pub(crate) missed: Option<Node>,
     /// The hint of a challenge that is shown, counted from 0.
     pub(crate) hint: Option<usize>,
@@ -51,15 +51,15 @@ pub(crate) struct Trial {
 /// What the user does in the reader, a challenge or an exercise.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum StoryEvent {
-    /// Goes to a step of the story or to a note, counted from 1.
-    Step(u32),
+    /// Goes to a note, counted from 1.
+    Note(u32),
     /// Goes to another stage, step or mark of a run.
     Moved,
     /// Opens or closes the list of a run's steps.
     ListSteps(bool),
-    /// Chooses an answer to the step's question.
+    /// Chooses an answer to the note's question.
     Answer(usize),
-    /// Clicks another server than the step asks for.
+    /// Clicks another server than the note asks for.
     Missed(Node),
     /// Asks for the picture of an exercise.
     ShowCluster,
@@ -71,9 +71,9 @@ pub(crate) enum StoryEvent {
 
 impl Story {
     pub(super) fn follow(&mut self, event: StoryEvent) {
-        self.shows_summary &= !matches!(event, StoryEvent::Step(_) | StoryEvent::Moved);
+        self.shows_summary &= !matches!(event, StoryEvent::Note(_) | StoryEvent::Moved);
         match event {
-            StoryEvent::Step(step) => self.go(step),
+            StoryEvent::Note(note) => self.go(note),
             StoryEvent::Moved => {}
             StoryEvent::ListSteps(is_open) => self.lists_steps = is_open,
             StoryEvent::Answer(answer) => self.answer = Some(answer),
@@ -84,13 +84,13 @@ impl Story {
         }
     }
 
-    /// Returns whether the run has come to rest at the step.
+    /// Returns whether the run has come to rest at the note.
     pub(crate) fn has_arrived(&self) -> bool {
-        self.reached == Some(self.step)
+        self.reached == Some(self.note)
     }
 
-    fn go(&mut self, step: u32) {
-        (self.step, self.answer, self.missed) = (step, None, None);
+    fn go(&mut self, note: u32) {
+        (self.note, self.answer, self.missed) = (note, None, None);
     }
 
     /// Shows the next of `count` hints, or hides the hint for `None`.
@@ -130,20 +130,20 @@ impl Page {
         Some(named(self.scenarios.as_ref()?, name)?.0)
     }
 
-    /// Returns the step at which the site's story goes on without its injected bug, if the open run has that bug.
-    pub(crate) fn fixed_step(&self) -> Option<Address> {
-        let step = self.narration()?.fixed_from?;
+    /// Returns the note at which the site's story goes on without its injected bug, if the open run has that bug.
+    pub(crate) fn fixed_note(&self) -> Option<Address> {
+        let note = self.narration()?.fixed_from?;
         Some(Address::Story {
             name: format!("{}{WITHOUT_BUG}", self.listed()?.name),
-            step: Some(step),
+            note: Some(note),
         })
     }
 
-    /// Returns the name of the site's story or challenge, once the user is at its last step or has solved it.
+    /// Returns the name of the site's story or challenge, once the user is at its last note or has solved it.
     pub(crate) fn just_finished(&self) -> Option<&str> {
         let is_read =
             self.narration().is_some_and(|it| it.number == it.of && self.story.has_arrived())
-                && self.fixed_step().is_none();
+                && self.fixed_note().is_none();
         let is_solved = self.challenge().is_some_and(|it| it.is_solved() && !it.is_fixed);
         let is_repaired =
             self.exercise().and_then(|it| it.verdict.as_ref()).is_some_and(Verdict::is_passed);
@@ -152,10 +152,10 @@ impl Page {
         self.listed().filter(|_| is_finished).map(|one| one.name.as_str())
     }
 
-    /// Returns the message that the user has selected, or else the one at which a step stops.
+    /// Returns the message that the user has selected, or else the one that a note waits for.
     pub(crate) fn shown_message(&self) -> Option<u64> {
-        let is_at_step = self.navigation.layout == Layout::Story && self.story.has_arrived();
-        self.picked.or_else(|| self.narration().filter(|_| is_at_step)?.message)
+        let is_at_note = self.navigation.layout == Layout::Story && self.story.has_arrived();
+        self.picked.or_else(|| self.narration().filter(|_| is_at_note)?.message)
     }
 
     /// Applies a frame. A story gets the reader, and loses it when an action ends the story.
@@ -187,15 +187,15 @@ impl Page {
             self.navigation.layout = Layout::Story;
         }
         let (number, of) = told.map_or((0, 0), |told| (told.number, told.of));
-        // An address can name a step after the last. The worker then stops at the last step.
-        self.story.step = self.story.step.min(of);
+        // An address can name a note after the last. The worker then goes to the last note.
+        self.story.note = self.story.note.min(of);
         let before = self.story.reached.replace(number);
         let is_between = told.is_some_and(|told| told.is_between);
         let was_between = std::mem::replace(&mut self.story.is_between, is_between);
         if before == Some(number) && (is_between || !was_between) {
             return;
         }
-        // The first frame of a story that an address opened is taken before the jump to its step.
+        // The first frame of a story that an address opened is taken before the jump to its note.
         if before.is_some() || self.navigation.origin.story_name().is_none() {
             self.story.go(number);
             self.picked = None;

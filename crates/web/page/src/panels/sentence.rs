@@ -80,13 +80,13 @@ fn light(ids: &[String], how: &str) {
     }
 }
 
-/// Briefly lights up everything that the step's sentence names. Consecutive steps alternate between two animations, so
+/// Briefly lights up everything that the note's sentence names. Consecutive notes alternate between two animations, so
 /// that an object lights up again.
-pub(crate) fn flash(step: u32) {
+pub(crate) fn flash(note: u32) {
     let ids: Vec<String> = browser::find_all(".say h2 [data-ref]")
         .filter_map(|it| it.get_attribute("data-ref"))
         .collect();
-    light(&ids, if step.is_multiple_of(2) { "even" } else { "odd" });
+    light(&ids, if note.is_multiple_of(2) { "even" } else { "odd" });
 }
 
 /// Lights up the object whose name is under the pointer.

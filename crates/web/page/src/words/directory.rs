@@ -1,9 +1,9 @@
-//! UI text for the Directory layout. The verdict and its diagram come from the reader.
+//! UI text for the Directory layout. The verdict and its diagram come from the directory viewer.
 
 use files::report::NoteKind;
 use phrase::{Phrase, Text, say, text};
 
-use web_protocol::reader::Written;
+use web_protocol::directory::Written;
 
 use super::SLOT;
 use super::quantity::size;
@@ -105,7 +105,7 @@ pub(crate) fn written(written: &Written) -> Text {
     }
 }
 
-pub(crate) const READER_CLOSED: Text = text!("it was closed, or another file was opened");
+pub(crate) const VIEWER_CLOSED: Text = text!("it was closed, or another file was opened");
 
 /// The verdict on intact files. The [`SLOT`] takes a clause about Kubernetes objects.
 pub(crate) fn intact_with_problem() -> String {
@@ -142,14 +142,14 @@ pub(crate) fn unreadable(path: &str, why: &str) -> Phrase {
     say!("{path} cannot be read: {why}")
 }
 
-/// The error for a reader that failed to start.
-pub(crate) fn reader_not_started(why: &str) -> Phrase {
-    say!("the reader could not be started: {why}")
+/// The error for a directory viewer that failed to start.
+pub(crate) fn viewer_not_started(why: &str) -> Phrase {
+    say!("the directory viewer could not be started: {why}")
 }
 
-/// The error for a reader that crashed.
-pub(crate) fn reader_stopped(why: &Phrase) -> Phrase {
-    say!("the reader stopped: {why}")
+/// The error for a directory viewer that crashed.
+pub(crate) fn viewer_stopped(why: &Phrase) -> Phrase {
+    say!("the directory viewer stopped: {why}")
 }
 
 /// The error for a file that cannot be opened. It names the file once.

@@ -2,7 +2,7 @@
 //!
 //! Each text is either a constant [`Text`] or a function that formats a whole sentence in the user's language with
 //! `said!`. Text that is stored for later is a [`Phrase`], so that it follows a language change. The simulator and the
-//! reader also send phrases. Engine-specific text is in [`engine`].
+//! directory viewer also send phrases. Engine-specific text is in [`engine`].
 
 /// Formats a sentence in the user's language. Takes the same arguments as `say!`.
 macro_rules! said {

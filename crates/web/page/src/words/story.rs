@@ -83,7 +83,7 @@ fn click_verb(command: &str) -> Text {
     }
 }
 
-/// Points at the server that a step asks the user to click.
+/// Points at the server that a note asks the user to click.
 pub(crate) fn click_to(command: &str) -> String {
     said!("Click to {}", click_verb(command))
 }
@@ -92,7 +92,7 @@ pub(crate) fn missed(clicked: Node, wanted: Node, command: &str) -> String {
     said!("That is {clicked}. Click {wanted} to {} it.", click_verb(command))
 }
 
-/// Returns the label of a step that introduces a word. A translated sentence has its own word between asterisks.
+/// Returns the label of a note that introduces a word. A translated sentence has its own word between asterisks.
 pub(crate) fn introduced(word: &str, sentence: &str) -> String {
     let word = Some(super::translated(sentence))
         .filter(|own| *own != sentence)
@@ -123,7 +123,7 @@ pub(crate) fn run_in_workbench() -> String {
     said!("Run {SLOT} in the workbench")
 }
 
-/// Returns the text for a step without a sentence. Step 0 is the introduction.
-pub(crate) fn without_sentence(step: u32) -> Text {
-    if step == 0 { text!("The story has not started yet.") } else { text!("The story ends here.") }
+/// Returns the text for a note without a sentence. Note 0 is the introduction.
+pub(crate) fn without_sentence(note: u32) -> Text {
+    if note == 0 { text!("The story has not started yet.") } else { text!("The story ends here.") }
 }

@@ -257,7 +257,7 @@ impl Player {
         match *target {
             Wanted::Event(event) => (world.event(), event),
             Wanted::Time(at_ns) => (world.now_ns(), at_ns),
-            Wanted::Revision(_) | Wanted::Index(_) | Wanted::Stop(_) | Wanted::Words(_) => {
+            Wanted::Revision(_) | Wanted::Index(_) | Wanted::Note(_) | Wanted::Words(_) => {
                 (world.now_ns(), self.last().0)
             }
         }
@@ -270,8 +270,8 @@ impl Player {
         let seek = self.mode.seek().filter(|seek| is_finished || !self.is_ahead(seek))?;
         if let Goal::Exactly(time) = seek.goal {
             self.set_clock(time);
-        } else if let Wanted::Stop(number) = seek.target
-            && let Some(at_ns) = self.shown().stop_ns(number)
+        } else if let Wanted::Note(number) = seek.target
+            && let Some(at_ns) = self.shown().note_ns(number)
         {
             self.set_clock(Time(at_ns));
         }

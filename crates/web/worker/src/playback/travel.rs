@@ -1,4 +1,4 @@
-//! Takes a reader to the next thing to see: a stop of a story, a note on a step, or the end of a turn in a challenge.
+//! Takes a reader to the next thing to see: a note of a story or on a step, or the end of a turn in a challenge.
 //!
 //! The way there can be animated. A copy of the world runs ahead and measures for how long messages travel and for how
 //! long nothing does. That sets the [`Pace`]. The whole way takes less than five seconds, and ends like a seek.
@@ -34,21 +34,21 @@ pub(super) struct Travel {
 #[derive(Clone, Copy)]
 enum Destination {
     /// Counted from 1. Its time may depend on a condition.
-    Stop(usize),
+    Note(usize),
     Time(Time),
 }
 
 impl Destination {
     fn wanted(self) -> Wanted {
         match self {
-            Destination::Stop(number) => Wanted::Stop(number),
+            Destination::Note(number) => Wanted::Note(number),
             Destination::Time(time) => time.into(),
         }
     }
 
     fn time(self, world: &World) -> Option<Time> {
         match self {
-            Destination::Stop(number) => world.stop_ns(number).map(Time),
+            Destination::Note(number) => world.note_ns(number).map(Time),
             Destination::Time(time) => Some(time),
         }
     }
@@ -72,17 +72,17 @@ impl Player {
         self.travel.as_ref()?.destination.time(self.shown())
     }
 
-    /// Goes to a stop of a story, counted from 1. An animation first skips to the time of the stop's `meanwhile` line,
+    /// Goes to a note of a story, counted from 1. An animation first skips to the time of the note's `meanwhile` line,
     /// if it has one.
-    pub fn go_to_stop(&mut self, number: usize, is_animated: bool) {
+    pub fn go_to_note(&mut self, number: usize, is_animated: bool) {
         let Some(story) = self.shown().narration() else { return };
         let number = number.clamp(1, story.of as usize);
         let meanwhile_ns = self.shown().meanwhile_ns(number);
-        let is_next = self.shown().stops(self.clock().0) + 1 == number;
-        // The first stop of a lesson is its starting position.
+        let is_next = self.shown().notes_reached(self.clock().0) + 1 == number;
+        // The first note of a lesson is its starting position.
         let from_ns = meanwhile_ns.or((number > 1).then_some(0)).filter(|_| is_animated && is_next);
         let length_ns = meanwhile_ns.map_or(1, |_| SHORTEST_READ_NS)..=LONGEST_NS;
-        self.travel(from_ns.map(Time), Destination::Stop(number), &length_ns, Goal::Look);
+        self.travel(from_ns.map(Time), Destination::Note(number), &length_ns, Goal::Look);
     }
 
     /// Goes to a time, and animates the way if it leads forward.
@@ -161,7 +161,7 @@ fn measure(world: &World, destination: Destination, mut from: Time) -> Option<Wa
         *total += until.0.saturating_sub(from.0);
         from = from.max(until);
         if is_last {
-            // A `then` stop is a nanosecond away.
+            // A `then` note is a nanosecond away.
             return (way.busy_ns + way.quiet_ns > 1).then_some(way);
         }
         world.step();

@@ -19,7 +19,7 @@ use crate::position::{Position as _, Time};
 use crate::reply::syntax;
 use crate::steps::hold_back;
 
-/// The most events on the way to a stop of a story that is not open. They run in one turn of the worker.
+/// The most events on the way to a note of a story that is not open. They run in one turn of the worker.
 const STORY_EVENTS_MAX: u64 = 200_000;
 
 /// What the page wants to see, and what it has got.
@@ -247,11 +247,11 @@ impl Run {
         self.shown().trails().last().cloned().map(Box::new)
     }
 
-    /// Finds the stop that a line of the scenario belongs to. There is none if the run opens in the workbench.
-    pub(crate) fn stop_at_line(&self, line: u32) -> Answer {
+    /// Finds the note that a line of the scenario belongs to. There is none if the run opens in the workbench.
+    pub(crate) fn find_note(&self, line: u32) -> Answer {
         let is_story = self.is_narrated() || self.is_attempt();
-        let stop = is_story.then(|| self.world().step_at_line(line)).or(self.note_at_line(line));
-        Answer::Stop(stop.and_then(|stop| stop.try_into().ok()))
+        let note = is_story.then(|| self.world().note_at_line(line)).or(self.note_at_line(line));
+        Answer::Note(note.and_then(|note| note.try_into().ok()))
     }
 
     /// Makes the next frame and the next transcript complete, for a page that has shown another run.
@@ -274,20 +274,20 @@ impl Run {
     }
 }
 
-/// Returns the Storage picture at a stop of a story that is not open.
-pub fn story_stop(text: &str, number: u32) -> Result<Answer, Refusal> {
+/// Returns the Storage picture at a note of a story that is not open.
+pub fn story_note(text: &str, number: u32) -> Result<Answer, Refusal> {
     let mut run = Run::of_scenario(&Scenario::parse(text).map_err(|error| syntax(&error))?);
-    while run.shown().is_before_stop(number as usize)
+    while run.shown().is_before_note(number as usize)
         && run.shown().event() < STORY_EVENTS_MAX
         && run.run_event()
     {}
-    let at_ns = run.shown().stop_ns(number as usize);
-    let stop = at_ns.and_then(|at_ns| run.shown().narrate(at_ns));
-    let stop = stop.ok_or_else(|| say!("the story does not reach note {number}"))?;
-    let node = stop.look.as_ref().map(|look| look.node);
-    let query = Query { node, has_storage: true, stage: stop.staging.stage, ..Query::default() };
+    let at_ns = run.shown().note_ns(number as usize);
+    let note = at_ns.and_then(|at_ns| run.shown().narrate(at_ns));
+    let note = note.ok_or_else(|| say!("the story does not reach note {number}"))?;
+    let node = note.look.as_ref().map(|look| look.node);
+    let query = Query { node, has_storage: true, stage: note.staging.stage, ..Query::default() };
     let mut view = Viewer::new().view(run.shown(), &query);
-    view.cluster.narration = Some(stop);
+    view.cluster.narration = Some(note);
     Ok(Answer::View(Box::new(view)))
 }
 

@@ -79,7 +79,7 @@ impl Run {
     }
 
     /// Opens the terminal with copies of the user's files.
-    pub fn of_rehearsal(backup: web_protocol::reader::Backup) -> Result<Run, Phrase> {
+    pub fn of_rehearsal(backup: web_protocol::directory::Backup) -> Result<Run, Phrase> {
         let attempt = exercise::Attempt::rehearsal(backup.files, backup.minor_version)?;
         Ok(Run::of_terminal(RunKind::Rehearsal, attempt))
     }

@@ -57,7 +57,7 @@ impl Run {
         self.update_steps();
         if caption.plays {
             if self.is_narrated() || self.commentary().has_notes() {
-                self.go_to_stop(1, false);
+                self.go_to_note(1, false);
             } else if !self.is_attempt() {
                 self.player.look_for(None, EventId(0));
                 self.play(None);
@@ -75,9 +75,9 @@ impl Run {
         if let Some(number) = caption.note {
             self.choose_note(number);
         }
-        // Several stops can share an event.
-        if let Some(stop) = caption.step() {
-            self.player.go_to_stop(stop, false);
+        // Several notes can share an event.
+        if let Some(note) = caption.note() {
+            self.player.go_to_note(note, false);
         }
     }
 

@@ -45,7 +45,7 @@ pub(crate) use self::bookmark::Bookmark;
 pub(crate) use self::branches::Original;
 use self::crash_test::OpenTest;
 use self::frame::Screen;
-pub use self::frame::story_stop;
+pub use self::frame::story_note;
 use self::kind::Kind;
 pub use self::link::{MOMENT_MAX, captioned, link_text};
 use crate::console::Console;

@@ -97,7 +97,7 @@ impl Run {
                     if begins > Time(0) { begins.minus(1).into() } else { EventId(0).into() };
                 self.steer(|player| player.seek(None, before, Goal::Step(index, entrance)));
             }
-            Some(Way::Note(step, nth)) => self.go_to_note(step, nth, false),
+            Some(Way::Note(step, nth)) => self.go_to_step_note(step, nth, false),
             None => {}
         }
     }

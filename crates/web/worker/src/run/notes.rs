@@ -69,7 +69,7 @@ impl Run {
     }
 
     pub(super) fn open_note(&mut self, step: usize, nth: usize) {
-        self.go_to_note(step, nth, false);
+        self.go_to_step_note(step, nth, false);
         self.set_form(Some(StepsForm::Note(step, nth)));
     }
 
@@ -109,19 +109,19 @@ impl Run {
 
     // ---- reading ----
 
-    /// Goes to a stop of the story, or to a note, counted from 1.
-    pub(crate) fn go_to_stop(&mut self, number: usize, is_animated: bool) {
+    /// Goes to a note of the story or on a step, counted from 1.
+    pub(crate) fn go_to_note(&mut self, number: usize, is_animated: bool) {
         if self.is_narrated() {
-            return self.steer(|player| player.go_to_stop(number, is_animated));
+            return self.steer(|player| player.go_to_note(number, is_animated));
         }
         self.update_steps();
         let notes = self.list.written(self.commentary());
         if let Some(note) = notes.get(number.saturating_sub(1)).or(notes.last()) {
-            self.go_to_note(note.step, note.nth, is_animated);
+            self.go_to_step_note(note.step, note.nth, is_animated);
         }
     }
 
-    pub(super) fn go_to_note(&mut self, step: usize, nth: usize, is_animated: bool) {
+    pub(super) fn go_to_step_note(&mut self, step: usize, nth: usize, is_animated: bool) {
         let Some(note) = self.list.find_note(self.commentary(), step, nth) else { return };
         // A stage shows only a part of its nanosecond.
         let time = Time(note.at_ns).minus(note.note.stage.is_some().into());

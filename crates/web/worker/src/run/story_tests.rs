@@ -1,4 +1,4 @@
-//! Tests story steps and scenario console lines, played in turns of 12 ms.
+//! Tests story notes and scenario console lines, played in turns of 12 ms.
 
 use sim::scenario::Scenario;
 use sim::view::{NarrationView, View};
@@ -43,10 +43,10 @@ fn shown(run: &mut Run) -> (NarrationView, u64, Speed) {
 fn an_animation_lasts_two_to_five_seconds_and_ends_where_a_jump_does() {
     let (mut played, mut jumped) = (run(), run());
     for number in 1..=3 {
-        played.player.go_to_stop(number, true);
+        played.player.go_to_note(number, true);
         let took_ms = settle(&mut played);
-        assert!((2_000..5_000).contains(&took_ms), "step {number} took {took_ms} ms");
-        jumped.player.go_to_stop(number, false);
+        assert!((2_000..5_000).contains(&took_ms), "note {number} took {took_ms} ms");
+        jumped.player.go_to_note(number, false);
         assert_eq!(settle(&mut jumped), 12);
         assert_eq!(shown(&mut played), shown(&mut jumped));
         assert_eq!(shown(&mut played).0.number as usize, number);
@@ -56,12 +56,12 @@ fn an_animation_lasts_two_to_five_seconds_and_ends_where_a_jump_does() {
 #[test]
 fn an_animation_begins_with_its_action_and_can_be_skipped() {
     let mut run = run();
-    run.player.go_to_stop(1, false);
+    run.player.go_to_note(1, false);
     settle(&mut run);
-    run.player.go_to_stop(2, true);
+    run.player.go_to_note(2, true);
     run.turn(TURN_NS, &mut || false);
     assert!(shown(&mut run).1 > 29_000_000_000);
-    run.player.go_to_stop(2, false);
+    run.player.go_to_note(2, false);
     settle(&mut run);
     let (narration, _, speed) = shown(&mut run);
     assert_eq!((narration.number, speed), (2, Speed::DEFAULT));
@@ -71,7 +71,7 @@ fn an_animation_begins_with_its_action_and_can_be_skipped() {
 fn a_question_is_open_again_after_going_back() {
     let mut run = run();
     for (number, right) in [(3, None), (2, Some(0)), (1, None), (2, Some(0))] {
-        run.player.go_to_stop(number, false);
+        run.player.go_to_note(number, false);
         settle(&mut run);
         let narration = shown(&mut run).0;
         assert_eq!((narration.number as usize, narration.right), (number, right));
@@ -79,9 +79,9 @@ fn a_question_is_open_again_after_going_back() {
 }
 
 #[test]
-fn a_step_that_never_comes_is_given_up() {
+fn a_note_that_never_comes_is_given_up() {
     let mut run = run();
-    run.player.go_to_stop(usize::MAX, false);
+    run.player.go_to_note(usize::MAX, false);
     settle(&mut run);
     assert_eq!(shown(&mut run).0.number, 3);
 }
@@ -89,9 +89,9 @@ fn a_step_that_never_comes_is_given_up() {
 #[test]
 fn the_console_has_the_commands_of_the_scenario_once_and_not_those_of_the_user() {
     let mut run = run();
-    run.player.go_to_stop(3, false);
+    run.player.go_to_note(3, false);
     settle(&mut run);
-    run.player.go_to_stop(1, false);
+    run.player.go_to_note(1, false);
     settle(&mut run);
     run.return_to_newest();
     run.console(1, None, "get a", true);
@@ -108,11 +108,11 @@ fn the_console_has_the_commands_of_the_scenario_once_and_not_those_of_the_user()
 }
 
 #[test]
-fn a_then_question_is_reached_from_the_step_before_it() {
+fn a_then_question_is_reached_from_the_note_before_it() {
     let text = "cluster etcd nodes=3\n0s when leader note a\nthen note b\nthen ask c x y\n9s end\n";
     let mut run = Run::of_scenario(&Scenario::parse(text).unwrap());
     for number in 1..=3 {
-        run.player.go_to_stop(number, true);
+        run.player.go_to_note(number, true);
         settle(&mut run);
     }
     assert_eq!(shown(&mut run).0.answers, ["x", "y"]);

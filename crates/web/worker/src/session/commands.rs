@@ -15,7 +15,7 @@ use crate::persistence::file_slice;
 use crate::playback::{Goal, Player};
 use crate::position::{EventId, Position as _, Time};
 use crate::reply::refusal;
-use crate::run::{Run, captioned, link_text, story_stop};
+use crate::run::{Run, captioned, link_text, story_note};
 
 impl Session {
     /// Handles a command for this session. Returns the command if it concerns another session.
@@ -47,8 +47,8 @@ impl Session {
             Command::FixedSpeed(speed) => run.steer(|player| player.choose_speed(speed)),
             Command::Rest(is_resting) => self.is_resting = is_resting,
             Command::Go(to) => run.go(to),
-            Command::GoToStop { number, is_animated } => {
-                run.go_to_stop(number as usize, is_animated);
+            Command::GoToNote { number, is_animated } => {
+                run.go_to_note(number as usize, is_animated);
             }
             Command::SeekTime { at_ns } => run.steer(|player| player.seek_time(Time(at_ns))),
             Command::NextMark => run.steer(Player::seek_next_mark),
@@ -115,8 +115,8 @@ impl Session {
             Request::Metrics => self.tell(id, Ok(Answer::Text(self.run.metrics()))),
             Request::State => self.tell(id, Ok(Answer::State(self.run.state().into()))),
             Request::Fingerprint => self.tell(id, Ok(Answer::Fingerprint(self.run.fingerprint()))),
-            Request::StopAtLine(line) => self.tell(id, Ok(self.run.stop_at_line(line))),
-            Request::StoryStop(text, number) => self.tell(id, story_stop(&text, number)),
+            Request::NoteAtLine(line) => self.tell(id, Ok(self.run.find_note(line))),
+            Request::StoryNote(text, number) => self.tell(id, story_note(&text, number)),
             Request::Link => self.tell(id, self.run.link().map(Answer::Link)),
             Request::Share(screen) => self.tell(id, self.run.share(&screen)),
             Request::Recovery(at) => self.tell(id, self.run.link_to_recovery(at)),

@@ -175,7 +175,7 @@ cluster etcd nodes=3 seed=7 tick=20ms
 #[test]
 fn a_question_waits_only_for_a_reader_who_has_gone_to_it() {
     let mut tab = Tab::fresh(QUESTION);
-    tab.command(Command::GoToStop { number: 1, is_animated: false });
+    tab.command(Command::GoToNote { number: 1, is_animated: false });
     tab.play(200);
     assert_eq!(
         (tab.shown_ns, told(&mut tab).answers),

@@ -9,16 +9,16 @@ use sim::view::{Claim, Label, LoggedWrite, Saved};
 use sim::{Node, World};
 
 use super::{WORDS, experiment};
-use crate::stories::{Step, lessons, listed, play, versions};
+use crate::stories::{Note, lessons, listed, play, versions};
 use crate::support::{run_for, scenario, typed};
 
 const N1: Node = Node(1);
 const N2: Node = Node(2);
 const N3: Node = Node(3);
-/// Stands for the event of the step before.
+/// Stands for the event of the note before.
 const BEFORE: u64 = 0;
 
-/// A lesson, a part of a step's text, and what it claims.
+/// A lesson, a part of a note's text, and what it claims.
 type Row = (&'static str, &'static str, fn(&World) -> Claim);
 
 const ROWS: &[Row] = &[
@@ -88,13 +88,13 @@ fn shrunk(is_so: bool) -> Claim {
     Shrunk { node: N1, since: BEFORE, has_fewer_pages: is_so, is_shorter: is_so }
 }
 
-/// Returns the false claims of a step, and the phrases that lack one.
-fn faults(step: &Step, before: &Step, claims: &[Claim]) -> Vec<String> {
-    let world_at = |event| if event == BEFORE { &before.world } else { &step.world }.clone();
-    let is_false = |claim: &&Claim| !experiment::confirms(claim, step.world.event(), &world_at);
+/// Returns the false claims of a note, and the phrases that lack one.
+fn faults(note: &Note, before: &Note, claims: &[Claim]) -> Vec<String> {
+    let world_at = |event| if event == BEFORE { &before.world } else { &note.world }.clone();
+    let is_false = |claim: &&Claim| !experiment::confirms(claim, note.world.event(), &world_at);
     let unclaimed = WORDS.iter().filter(|(_, kind)| !claims.iter().any(kind));
     let unclaimed =
-        unclaimed.flat_map(|(phrases, _)| *phrases).filter(|it| step.text().contains(**it));
+        unclaimed.flat_map(|(phrases, _)| *phrases).filter(|it| note.text().contains(**it));
     let wrong = claims.iter().filter(is_false).map(|claim| format!("false: {claim:?}"));
     wrong.chain(unclaimed.map(|phrase| format!("no claim for `{phrase}`"))).collect()
 }
@@ -104,13 +104,13 @@ fn claims_of_lessons_hold() {
     let beside = listed(&['-']).into_iter().filter(|(name, _)| name == "zookeeper-beside");
     let (mut unused, mut wrong) = (ROWS.to_vec(), Vec::new());
     for (name, scenario) in lessons().into_iter().chain(beside) {
-        for steps in versions(scenario).iter().map(play) {
-            for (at, step) in steps.iter().enumerate() {
-                let applies = |row: &Row| row.0 == name && step.text().contains(row.1);
+        for notes in versions(scenario).iter().map(play) {
+            for (at, note) in notes.iter().enumerate() {
+                let applies = |row: &Row| row.0 == name && note.text().contains(row.1);
                 unused.retain(|row| !applies(row));
                 let claims: Vec<Claim> =
-                    ROWS.iter().filter(|row| applies(row)).map(|row| row.2(&step.world)).collect();
-                let faults = faults(step, &steps[at.saturating_sub(1)], &claims);
+                    ROWS.iter().filter(|row| applies(row)).map(|row| row.2(&note.world)).collect();
+                let faults = faults(note, &notes[at.saturating_sub(1)], &claims);
                 wrong.extend(faults.iter().map(|fault| format!("{name}/{}: {fault}", at + 1)));
             }
         }

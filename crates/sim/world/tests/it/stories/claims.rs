@@ -1,7 +1,7 @@
-//! Checks the phrases of a story's sentence, such as "n2 is the leader", against the view at its step.
+//! Checks the phrases of a story's sentence, such as "n2 is the leader", against the view at its note.
 //!
 //! Questions and hypothetical sentences claim nothing. A phrase that matches no pattern here is checked only by the
-//! step's `when` conditions.
+//! note's `when` conditions.
 
 use sim::check::State;
 use sim::view::{Condition, LogView, NodeView, Role, View};
@@ -133,7 +133,7 @@ fn is_unsynced(view: &View, index: u64) -> bool {
     record(view).is_some_and(|row| row.index == Some(index) && !row.synced)
 }
 
-/// Counts the disks that have the entry that the step points at.
+/// Counts the disks that have the entry that the note points at.
 fn copies(view: &View) -> Option<u64> {
     let look = view.cluster.narration.as_ref()?.look.as_ref()?;
     let index = look.index?;

@@ -1,9 +1,9 @@
-//! Tests the rules of the course's lessons, and what their steps ask of the reader.
+//! Tests the rules of the course's lessons, and what their notes ask of the reader.
 
 use sim::Scenario;
 use sim::scenario::{Action, Remark, Statement};
 
-use super::{Step, lessons, listed, play, remarks, stories, versions};
+use super::{Note, lessons, listed, play, remarks, stories, versions};
 
 /// The starts of the sentences that state a rule or a definition, which would be wrong in fewer words.
 const RULES: [&str; 11] = [
@@ -28,15 +28,15 @@ fn shown() -> Vec<(String, Scenario)> {
 }
 
 #[test]
-fn lesson_step_has_at_most_14_words_or_22_for_a_rule_and_marks_its_new_word() {
+fn lesson_note_has_at_most_14_words_or_22_for_a_rule_and_marks_its_new_word() {
     let (shown, mut wrong) = (shown(), Vec::new());
     assert_eq!(lessons().len(), 33);
     assert!(shown.len() <= 33 + 15, "the library lists at most 15 stories");
     for (name, scenario) in shown {
-        for step in versions(scenario).iter().flat_map(play) {
-            let text = step.text();
+        for note in versions(scenario).iter().flat_map(play) {
+            let text = note.text();
             let words_max = if RULES.iter().any(|rule| text.starts_with(rule)) { 22 } else { 14 };
-            let marks = if step.cue.staging.word.is_some() { 2 } else { 0 };
+            let marks = if note.cue.staging.word.is_some() { 2 } else { 0 };
             if text.split(' ').count() > words_max || text.matches('*').count() != marks {
                 wrong.push(format!("{name}: {text}"));
             }
@@ -55,8 +55,8 @@ fn lesson_about_storage_asks_a_question_and_ends_with_a_task() {
     ];
     for (name, scenario) in chapters.into_iter().flat_map(|chapter| &lessons[chapter]) {
         assert!(remarks(scenario).any(|(_, remark)| matches!(remark, Remark::Ask(_))), "{name}");
-        let last = versions(scenario.clone()).last().map(play).and_then(|mut steps| steps.pop());
-        assert!(last.and_then(|step| step.view.cluster.narration?.task).is_some(), "{name}");
+        let last = versions(scenario.clone()).last().map(play).and_then(|mut notes| notes.pop());
+        assert!(last.and_then(|note| note.view.cluster.narration?.task).is_some(), "{name}");
     }
 }
 
@@ -67,10 +67,10 @@ fn story_with_a_bug_goes_on_without_it_where_the_runs_differ() {
         let [broken, fixed] = &versions(scenario).iter().map(play).collect::<Vec<_>>()[..] else {
             continue;
         };
-        let narration = |step: &Step| step.view.cluster.narration.clone().expect("it is a step");
+        let narration = |note: &Note| note.view.cluster.narration.clone().expect("it is a note");
         let from = narration(&broken[0]).fixed_from.expect("the runs differ") as usize;
-        let texts = |steps: &[Step]| {
-            steps[1..from - 1].iter().map(|step| step.text().to_owned()).collect::<Vec<_>>()
+        let texts = |notes: &[Note]| {
+            notes[1..from - 1].iter().map(|note| note.text().to_owned()).collect::<Vec<_>>()
         };
         assert!(from <= fixed.len() && texts(broken) == texts(fixed), "{name}");
         assert_eq!(narration(&fixed[0]).fixed_from, None, "{name}");
@@ -80,13 +80,13 @@ fn story_with_a_bug_goes_on_without_it_where_the_runs_differ() {
 }
 
 #[test]
-fn story_shows_a_leaders_votes_only_at_the_step_of_its_election() {
+fn story_shows_a_leaders_votes_only_at_the_note_of_its_election() {
     let (_, scenario) = lessons().into_iter().find(|(name, _)| name == "lost-leader").unwrap();
-    let has_votes = |step: &&Step| {
-        !step.view.annotations.tallies.is_empty() && step.view.cluster.leader.is_some()
+    let has_votes = |note: &&Note| {
+        !note.view.annotations.tallies.is_empty() && note.view.cluster.leader.is_some()
     };
-    let steps = play(&scenario);
-    let texts: Vec<&str> = steps.iter().filter(has_votes).map(Step::text).collect();
+    let notes = play(&scenario);
+    let texts: Vec<&str> = notes.iter().filter(has_votes).map(Note::text).collect();
     assert!(
         matches!(texts[..], [won, once] if won.starts_with("Two votes") && once.contains("once per term")),
         "{texts:?}"
@@ -97,9 +97,9 @@ fn story_shows_a_leaders_votes_only_at_the_step_of_its_election() {
 fn a_lesson_gives_a_reason_for_every_answer() {
     let mut questions = 0;
     for (name, scenario) in shown() {
-        for step in versions(scenario).iter().flat_map(play) {
-            let Remark::Ask(question) = &step.remark else { continue };
-            let reasons = &step.view.cluster.narration.as_ref().expect("it is a step").reasons;
+        for note in versions(scenario).iter().flat_map(play) {
+            let Remark::Ask(question) = &note.remark else { continue };
+            let reasons = &note.view.cluster.narration.as_ref().expect("it is a note").reasons;
             let given = reasons.iter().filter(|reason| !reason.is_empty()).count();
             assert_eq!(given, question.answers.len(), "{name}: {}", question.text);
             assert!(question.right.is_some(), "{name}: {}", question.text);
@@ -134,14 +134,14 @@ fn a_click_is_followed_by_the_action_that_it_announces() {
 }
 
 #[test]
-fn a_step_beside_another_story_has_a_partner_there() {
+fn a_note_beside_another_story_has_a_partner_there() {
     let all = stories();
-    let steps =
+    let notes =
         |name: &str| all.iter().find(|(own, _)| own == name).map(|it| remarks(&it.1).count());
     let mut pairs = 0;
     for (name, scenario) in &all {
         for other in remarks(scenario).filter_map(|(cue, _)| cue.staging.beside.as_ref()) {
-            assert_eq!(steps(other), steps(name), "{name} beside {other}");
+            assert_eq!(notes(other), notes(name), "{name} beside {other}");
             pairs += 1;
         }
     }

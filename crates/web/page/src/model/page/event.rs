@@ -142,7 +142,7 @@ pub(crate) enum PageEvent {
     Go(Layout),
     /// The user has left the open run for this layout.
     Left(Layout),
-    /// The user has left the open run for a link, the file of `lab`, or a story at a step.
+    /// The user has left the open run for a link, the file of `lab`, or a story at a note.
     Loading(Origin, u32),
     /// That file or story has opened.
     Loaded,

@@ -1,4 +1,4 @@
-//! Draws the element trees of the reader and the decoder.
+//! Draws the element trees of the directory viewer and the decoder.
 
 use sim_view::Window;
 use web_protocol::element::{ATTRIBUTES, Element};

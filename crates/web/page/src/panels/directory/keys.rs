@@ -17,7 +17,7 @@ use crate::panels::server::explained;
 use crate::panels::size::use_size;
 use crate::panels::text::{ToHtml as _, counted, with_code};
 use crate::words;
-use web_protocol::reader::{Keys, Past, Question};
+use web_protocol::directory::{Keys, Past, Question};
 
 use super::records::{field, number_field};
 use super::rewrite::to_repair;
@@ -56,10 +56,10 @@ pub(super) fn draw(actions: &Actions, directory: &Directory) -> Html {
 
 fn head(actions: &Actions, keys: &Keys) -> Html {
     let store = &keys.store;
-    let reader = actions.reader().clone();
+    let viewer = actions.directory_viewer().clone();
     let ask = move |revision, prefix: &str| {
         let (prefix, past) = (prefix.to_owned(), Past::default());
-        reader.ask(Question::Keys { revision, prefix, first: 0, rows: ROWS, past });
+        viewer.ask(Question::Keys { revision, prefix, first: 0, rows: ROWS, past });
     };
     let (revision, prefix) = (keys.revision, keys.prefix.clone());
     let at = {
@@ -100,11 +100,11 @@ fn table(actions: &Actions, directory: &Directory, keys: &Rc<Keys>) -> Html {
         _ => key.clone(),
     };
     let shown: Vec<KeyView> = keys.store.keys.iter().map(whole).collect();
-    let reader = actions.reader().clone();
+    let viewer = actions.directory_viewer().clone();
     let Keys { revision, first, past, .. } = **keys;
     let prefix = keys.prefix.clone();
     let ask = Callback::from(move |(Window { first, rows }, past)| {
-        reader.ask(Question::Keys { revision, prefix: prefix.clone(), first, rows, past });
+        viewer.ask(Question::Keys { revision, prefix: prefix.clone(), first, rows, past });
     });
     html! {
         <>
@@ -185,14 +185,14 @@ fn History(&HistoryProps { ref index, past, ref ask }: &HistoryProps) -> Html {
 
 /// Expands or collapses a key. Expanding requests its full values.
 fn toggle(actions: &Actions, directory: &Directory, keys: &Rc<Keys>) -> Callback<String> {
-    let (reader, keys, open) =
-        (actions.reader().clone(), keys.clone(), directory.open_keys.clone());
+    let (viewer, keys, open) =
+        (actions.directory_viewer().clone(), keys.clone(), directory.open_keys.clone());
     Callback::from(move |key: String| {
         let number = keys.store.keys.iter().zip(keys.first..).find(|(other, _)| other.key == key);
         if let Some((_, number)) = number.filter(|_| !open.contains(&key)) {
             let (revision, prefix) = (keys.revision, keys.prefix.clone());
-            reader.ask(Question::Key { revision, prefix, number });
+            viewer.ask(Question::Key { revision, prefix, number });
         }
-        reader.dispatch(ReadingEvent::ToggleKey(key));
+        viewer.dispatch(ReadingEvent::ToggleKey(key));
     })
 }

@@ -14,8 +14,8 @@ use crate::panels::tabs::go_along;
 use crate::panels::text::{ToHtml as _, around, slotted, with_code, within};
 use crate::words;
 use web_protocol::decoder::{OPEN, Overview, SCROLL, Tab};
+use web_protocol::directory::Diagnosis;
 use web_protocol::element::{ACTION, Element, GROW, OBJECT};
-use web_protocol::reader::Diagnosis;
 
 /// Draws the Objects or Compare tab, or the decoder's part of the Overview tab.
 pub(super) fn tab(kubernetes: &Rc<Kubernetes>, tab: Tab, object: &str) -> Html {
@@ -59,14 +59,14 @@ fn Screen(props: &Props) -> Html {
     let (tab, kubernetes) = (props.tab, &props.kubernetes);
     let is_new = use_mut_ref(|| true).replace(false);
     if is_new {
-        actions.reader().decode(tab, "", &"".into());
+        actions.directory_viewer().decode(tab, "", &"".into());
     }
     {
-        let (reader, screen) = (actions.reader().clone(), kubernetes.screen.clone());
+        let (viewer, screen) = (actions.directory_viewer().clone(), kubernetes.screen.clone());
         use_effect_with(props.object.clone(), move |key| {
             let shown = screen.as_ref().and_then(|it| it.attribute(OBJECT));
             if !key.is_empty() && shown.is_none_or(|shown| shown.english() != key) {
-                reader.decode(tab, OPEN, &key.into());
+                viewer.decode(tab, OPEN, &key.into());
             }
         });
     }
@@ -132,21 +132,23 @@ fn send(actions: &Actions, tab: Tab, event: &Event, controls: &str) {
     // Buttons and drop-down lists have a `value` too.
     let control: HtmlInputElement = control.unchecked_into();
     match (control.get_attribute(ACTION), control.files().as_ref().and_then(files::selection)) {
-        (Some(action), None) => actions.reader().decode(tab, &action, &control.value().into()),
+        (Some(action), None) => {
+            actions.directory_viewer().decode(tab, &action, &control.value().into())
+        }
         (Some(action), Some((_, files))) => {
-            actions.reader().decode(tab, &action, &files[0].1);
+            actions.directory_viewer().decode(tab, &action, &files[0].1);
             // The user may correct the file, and choose it again.
             control.set_value("");
         }
-        (None, Some((name, files))) => actions.reader().compare(&name, &files),
+        (None, Some((name, files))) => actions.directory_viewer().compare(&name, &files),
         (None, None) => {}
     }
 }
 
 fn draw(actions: &Actions, tab: Tab, element: &Element) -> Html {
-    let reader = actions.reader().clone();
+    let viewer = actions.directory_viewer().clone();
     let scroll = Callback::from(move |Window { first, rows }| {
-        reader.decode(tab, SCROLL, &format!("{first} {rows}").into());
+        viewer.decode(tab, SCROLL, &format!("{first} {rows}").into());
     });
     super::element::draw(element, &scroll)
 }

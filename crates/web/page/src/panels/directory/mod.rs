@@ -18,9 +18,9 @@ use crate::words;
 use phrase::{Phrase, Text};
 use wasm_bindgen::JsCast;
 use web_protocol::decoder::Tab;
+use web_protocol::directory::{Question, Server};
 use web_protocol::element::Element;
 use web_protocol::quantity::count;
-use web_protocol::reader::{Question, Server};
 use web_sys::{HtmlElement, HtmlInputElement};
 use yew::prelude::*;
 
@@ -94,16 +94,16 @@ fn close(actions: &Actions) -> Html {
     icon_button(
         Icon::Close,
         words::BACK_TO_CLUSTER,
-        actions.clicking(|actions| actions.reader().close()),
+        actions.clicking(|actions| actions.directory_viewer().close()),
     )
 }
 
 fn boot(actions: &Actions, class: &'static str) -> Html {
-    button(class, words::BOOT, actions.clicking(|actions| actions.reader().boot(None)))
+    button(class, words::BOOT, actions.clicking(|actions| actions.directory_viewer().boot(None)))
 }
 
 fn rehearse(actions: &Actions, server: Server, class: &'static str) -> Html {
-    let open = actions.clicking(|actions| actions.reader().ask(Question::Backup));
+    let open = actions.clicking(|actions| actions.directory_viewer().ask(Question::Backup));
     html! {
         if server == Server::Etcd {
             { button(class, words::REHEARSE, open) }
@@ -127,7 +127,7 @@ fn waiting(actions: &Actions, title: Text, inside: &Html) -> Html {
 
 fn refused(actions: &Actions, name: &str, why: &Phrase) -> Html {
     let why = why.spoken();
-    // The reader's own errors begin with the name too.
+    // The directory viewer's own errors begin with the name too.
     let why = why
         .strip_prefix(name)
         .and_then(|rest| rest.strip_prefix(words::COLON.spoken()))
@@ -151,8 +151,8 @@ fn several(
     members: Option<&Result<Vec<Element>, Phrase>>,
 ) -> Html {
     let choice = |folder: &String| {
-        let (reader, chosen) = (actions.reader().clone(), folder.clone());
-        let open = Callback::from(move |_| reader.open_folder(&chosen));
+        let (viewer, chosen) = (actions.directory_viewer().clone(), folder.clone());
+        let open = Callback::from(move |_| viewer.open_folder(&chosen));
         html! { <button class="choice" onclick={open}>{ folder.trim_end_matches('/') }</button> }
     };
     let choices = around("div", "choices", folders.iter().map(choice).collect());
@@ -189,7 +189,7 @@ fn secrets(actions: &Actions, directory: &Directory) -> Html {
     let questions = directory.toggle_secrets();
     let toggle = actions.clicking(move |actions| {
         for question in &questions {
-            actions.reader().ask(question.clone());
+            actions.directory_viewer().ask(question.clone());
         }
     });
     around("p", class, vec![within("span", "", state), button("", label, toggle)])
@@ -197,12 +197,12 @@ fn secrets(actions: &Actions, directory: &Directory) -> Html {
 
 fn choice(actions: &Actions) -> Html {
     let chosen = |actions: &Actions| {
-        let reader = actions.reader().clone();
+        let viewer = actions.directory_viewer().clone();
         Callback::from(move |event: Event| {
             let input =
                 event.target().and_then(|target| target.dyn_into::<HtmlInputElement>().ok());
             if let Some(files) = input.and_then(|input| input.files()) {
-                files::open_list(&reader, &files);
+                files::open_list(&viewer, &files);
             }
         })
     };
@@ -266,9 +266,10 @@ fn open(actions: &Actions, directory: &Directory) -> Html {
             .as_ref()
             .map_or_default(|it| kubernetes::tab(it, tab, &directory.object))
     };
-    let choose = actions.clicking(|actions| actions.reader().dispatch(ReadingEvent::Choose));
-    let all = actions.reader().has_choice().then(|| {
-        let all = actions.clicking(|actions| actions.reader().open_folder(""));
+    let choose =
+        actions.clicking(|actions| actions.directory_viewer().dispatch(ReadingEvent::Choose));
+    let all = actions.directory_viewer().has_choice().then(|| {
+        let all = actions.clicking(|actions| actions.directory_viewer().open_folder(""));
         button("plain", words::ALL_DIRECTORIES, all)
     });
     let head = vec![
@@ -368,8 +369,8 @@ fn looks(actions: &Actions, directory: &Directory) -> Html {
         _ => Html::default(),
     };
     let tab = |look: Look| {
-        let reader = actions.reader().clone();
-        let choose = Callback::from(move |_| reader.dispatch(ReadingEvent::Look(look)));
+        let viewer = actions.directory_viewer().clone();
+        let choose = Callback::from(move |_| viewer.dispatch(ReadingEvent::Look(look)));
         html! {
             <button
                 role="tab"
@@ -381,7 +382,7 @@ fn looks(actions: &Actions, directory: &Directory) -> Html {
             </button>
         }
     };
-    let (reader, look) = (actions.reader().clone(), directory.look);
+    let (viewer, look) = (actions.directory_viewer().clone(), directory.look);
     let looks = directory.looks();
     let step = Callback::from(move |event: KeyboardEvent| {
         let steps = match event.key().as_str() {
@@ -391,7 +392,7 @@ fn looks(actions: &Actions, directory: &Directory) -> Html {
         };
         let now = looks.iter().position(|other| *other == look).unwrap_or(0);
         let next = (now + steps) % looks.len();
-        reader.dispatch(ReadingEvent::Look(looks[next]));
+        viewer.dispatch(ReadingEvent::Look(looks[next]));
         let tab = event.target().and_then(|target| target.dyn_into::<HtmlElement>().ok());
         let tabs = tab.and_then(|tab| tab.parent_element()).map(|tabs| tabs.children());
         let tab = tabs.and_then(|tabs| tabs.item(u32::try_from(next).unwrap_or(0)));

@@ -9,8 +9,8 @@ use crate::model::directory::{Directory, ROWS, ReadingEvent};
 use crate::panels::scroll::Scroll;
 use crate::panels::text::{ToHtml as _, columns, counted};
 use crate::words;
+use web_protocol::directory::{NodeRow, Nodes, Question};
 use web_protocol::quantity::count;
-use web_protocol::reader::{NodeRow, Nodes, Question};
 
 use super::records::{field, transaction_field};
 
@@ -34,9 +34,9 @@ pub(super) fn draw(actions: &Actions, directory: &Directory) -> Html {
 
 fn head(actions: &Actions, nodes: &Nodes) -> Html {
     let ask = {
-        let reader = actions.reader().clone();
+        let viewer = actions.directory_viewer().clone();
         move |at, below: &str| {
-            reader.ask(Question::Nodes { at, below: below.to_owned(), first: 0, rows: ROWS });
+            viewer.ask(Question::Nodes { at, below: below.to_owned(), first: 0, rows: ROWS });
         }
     };
     let (at, below) = (nodes.at, nodes.below.clone());
@@ -64,12 +64,12 @@ fn head(actions: &Actions, nodes: &Nodes) -> Html {
 }
 
 fn table(actions: &Actions, directory: &Directory, nodes: &Nodes) -> Html {
-    let (reader, at, below) = (actions.reader().clone(), nodes.at, nodes.below.clone());
+    let (viewer, at, below) = (actions.directory_viewer().clone(), nodes.at, nodes.below.clone());
     let go = Callback::from(move |Window { first, rows }| {
-        reader.ask(Question::Nodes { at, below: below.clone(), first, rows });
+        viewer.ask(Question::Nodes { at, below: below.clone(), first, rows });
     });
-    let reader = actions.reader().clone();
-    let toggle = Callback::from(move |path| reader.dispatch(ReadingEvent::ToggleKey(path)));
+    let viewer = actions.directory_viewer().clone();
+    let toggle = Callback::from(move |path| viewer.dispatch(ReadingEvent::ToggleKey(path)));
     html! {
         <Scroll
             class="keys-list"

@@ -10,8 +10,8 @@ use crate::actions::Actions;
 use crate::model::directory::{Directory, Look, ReadingEvent, RewriteProgress};
 use crate::panels::text::{ToHtml as _, around, button, with_code, within};
 use crate::words;
+use web_protocol::directory::{Diagnosis, Link, Question, Rewrite};
 use web_protocol::element::LINK;
-use web_protocol::reader::{Diagnosis, Link, Question, Rewrite};
 
 use super::element::draw_all;
 use super::records::{field, jump};
@@ -63,9 +63,9 @@ fn section(title: Html, inside: Html) -> Html {
 }
 
 fn version_field(actions: &Actions, diagnosis: &Diagnosis) -> Html {
-    let reader = actions.reader().clone();
+    let viewer = actions.directory_viewer().clone();
     let verify = move |release: &str| {
-        reader.ask(Question::Verify { release: release.into() });
+        viewer.ask(Question::Verify { release: release.into() });
         true
     };
     field(words::VERDICT_FOR, diagnosis.release.clone(), "text", verify)
@@ -92,24 +92,27 @@ fn buttons(actions: &Actions, directory: &Directory, diagnosis: &Diagnosis) -> V
     const PRIMARY: &str = "strong big";
     let note = |text: Text| within("span", "quiet", text);
     let mut buttons = if diagnosis.needs_export {
-        let export =
-            actions.clicking(|actions| actions.reader().dispatch(ReadingEvent::Look(Look::Export)));
+        let export = actions.clicking(|actions| {
+            actions.directory_viewer().dispatch(ReadingEvent::Look(Look::Export))
+        });
         vec![button(PRIMARY, words::EXPORT_WITH_DELTAS, export)]
     } else if diagnosis.needs_repair {
         let (release, is_busy) =
             (diagnosis.release.clone(), directory.repaired == RewriteProgress::Working);
         let repair = actions.clicking(move |actions| {
             if !is_busy {
-                actions.reader().make(Rewrite::Repair { release: release.clone() });
+                actions.directory_viewer().make(Rewrite::Repair { release: release.clone() });
             }
         });
         vec![
             button(PRIMARY, words::REPAIR, repair),
             note(if is_busy { words::REPAIRING } else { words::REPAIR_TEXT }),
         ]
-    } else if let Some(node) = actions.reader().server().filter(|_| directory.copy.is_some()) {
+    } else if let Some(node) =
+        actions.directory_viewer().server().filter(|_| directory.copy.is_some())
+    {
         let repair = actions.clicking(move |actions| {
-            actions.reader().close();
+            actions.directory_viewer().close();
             actions.start(Task::Repair(node));
         });
         vec![button(PRIMARY, words::REPAIR_SERVER, repair)]
@@ -118,7 +121,7 @@ fn buttons(actions: &Actions, directory: &Directory, diagnosis: &Diagnosis) -> V
         vec![button(
             PRIMARY,
             words::BOOT_COPY,
-            actions.clicking(move |actions| actions.reader().boot(command.clone())),
+            actions.clicking(move |actions| actions.directory_viewer().boot(command.clone())),
         )]
     } else {
         vec![
@@ -128,25 +131,25 @@ fn buttons(actions: &Actions, directory: &Directory, diagnosis: &Diagnosis) -> V
         ]
     };
     if let Some(copy) = &directory.copy {
-        let original = actions.clicking(|actions| actions.reader().open_original());
+        let original = actions.clicking(|actions| actions.directory_viewer().open_original());
         buttons.push(download(actions, "big", copy));
         buttons.push(button("plain quiet", words::SHOW_ORIGINAL, original));
     }
     buttons
 }
 
-/// Follows the link of a clicked button that the reader has laid out.
+/// Follows the link of a clicked button that the directory viewer has laid out.
 pub(super) fn follow_link(actions: &Actions) -> Callback<MouseEvent> {
-    let reader = actions.reader().clone();
+    let viewer = actions.directory_viewer().clone();
     Callback::from(move |event: MouseEvent| {
         let Ok(Some(button)) = event.target_unchecked_into::<Element>().closest("button") else {
             return;
         };
         match button.get_attribute(LINK).as_deref().and_then(Link::parse) {
-            Some(Link::Folder(folder)) => reader.open_folder(&folder),
-            Some(Link::Record(number)) => jump(&reader, number),
+            Some(Link::Folder(folder)) => viewer.open_folder(&folder),
+            Some(Link::Record(number)) => jump(&viewer, number),
             Some(Link::Finding(finding)) => {
-                reader.ask(Question::Diagram { finding });
+                viewer.ask(Question::Diagram { finding });
                 // The picture is at the top of the tab.
                 if let Ok(Some(tab)) = button.closest(".reading-body") {
                     tab.set_scroll_top(0);

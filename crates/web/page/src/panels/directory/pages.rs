@@ -19,7 +19,7 @@ use crate::panels::storage::opened::of_directory::Files;
 use crate::panels::tabs::go_along;
 use crate::panels::text::{ToHtml as _, columns};
 use crate::words;
-use web_protocol::reader::{Pieces, Question, Server, stop};
+use web_protocol::directory::{Pieces, Question, Server, stop};
 
 use super::records::{Row, engine};
 
@@ -39,9 +39,9 @@ pub(super) struct Props {
 #[component]
 pub(super) fn PieceList(props: &Props) -> Html {
     let actions = use_actions();
-    let reader = actions.reader().clone();
+    let viewer = actions.directory_viewer().clone();
     let ask = Callback::from(move |(file, Window { first, rows })| {
-        reader.ask(Question::Pieces { file, first: first.into(), rows });
+        viewer.ask(Question::Pieces { file, first: first.into(), rows });
     });
     let first_file = props.files.first().cloned();
     let is_open = props.window.is_some();
@@ -73,8 +73,8 @@ pub(super) fn PieceList(props: &Props) -> Html {
         ask.reform(move |window| (file.clone(), window))
     };
     let pick = {
-        let (reader, file) = (actions.reader().clone(), file.clone());
-        Callback::from(move |number| reader.ask(Question::Piece { file: file.clone(), number }))
+        let (viewer, file) = (actions.directory_viewer().clone(), file.clone());
+        Callback::from(move |number| viewer.ask(Question::Piece { file: file.clone(), number }))
     };
     let open = {
         let pick = pick.clone();

@@ -9,8 +9,8 @@ use wasm_bindgen::JsCast;
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
+use crate::actions::directory_viewer::DirectoryViewer;
 use crate::actions::language::use_language;
-use crate::actions::reader::Reader;
 use crate::actions::use_actions;
 use crate::model::directory::ROWS;
 use crate::model::directory_files;
@@ -22,8 +22,8 @@ use crate::panels::storage::opened::of_directory::Files;
 use crate::panels::tabs::go_along;
 use crate::panels::text::{ToHtml as _, columns};
 use crate::words::{self, EngineText};
+use web_protocol::directory::{Question, Records, Server, stop};
 use web_protocol::quantity::size;
-use web_protocol::reader::{Question, Records, Server, stop};
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
@@ -46,22 +46,22 @@ pub(super) fn RecordList(props: &Props) -> Html {
         };
     }
     let window = &props.window;
-    let reader = actions.reader().clone();
+    let viewer = actions.directory_viewer().clone();
     let go = {
-        let reader = reader.clone();
+        let viewer = viewer.clone();
         Callback::from(move |Window { first, rows }| {
-            reader.ask(Question::Records { first: first.into(), rows });
+            viewer.ask(Question::Records { first: first.into(), rows });
         })
     };
     let pick = {
-        let reader = reader.clone();
-        Callback::from(move |number| reader.ask(Question::Record { number }))
+        let viewer = viewer.clone();
+        Callback::from(move |number| viewer.ask(Question::Record { number }))
     };
     let point = {
-        let reader = reader.clone();
+        let viewer = viewer.clone();
         Callback::from(move |detail: Detail| {
             if let Some(RecordPick { segment, offset }) = detail.record {
-                reader.ask(Question::At { segment, offset });
+                viewer.ask(Question::At { segment, offset });
             }
         })
     };
@@ -69,11 +69,11 @@ pub(super) fn RecordList(props: &Props) -> Html {
     let stop = stop(window.first, window.rows.len(), chosen);
     let go_to = match props.server {
         Server::Etcd => {
-            number_field(words::GO_TO_INDEX, 0, move |index| reader.ask(Question::Index { index }))
+            number_field(words::GO_TO_INDEX, 0, move |index| viewer.ask(Question::Index { index }))
         }
         Server::Zookeeper => {
             transaction_field(words::GO_TO_TRANSACTION, String::new(), move |index| {
-                reader.ask(Question::Index { index });
+                viewer.ask(Question::Index { index });
             })
         }
     };
@@ -267,11 +267,11 @@ pub(super) fn field(
 }
 
 /// Shows the record with its neighbours.
-pub(super) fn jump(reader: &Reader, number: u64) {
-    let first = crate::actions::reader::window_of(number);
-    reader.dispatch(crate::model::directory::ReadingEvent::Look(
+pub(super) fn jump(viewer: &DirectoryViewer, number: u64) {
+    let first = crate::actions::directory_viewer::window_of(number);
+    viewer.dispatch(crate::model::directory::ReadingEvent::Look(
         crate::model::directory::Look::Records,
     ));
-    reader.ask(Question::Records { first, rows: ROWS });
-    reader.ask(Question::Record { number });
+    viewer.ask(Question::Records { first, rows: ROWS });
+    viewer.ask(Question::Record { number });
 }

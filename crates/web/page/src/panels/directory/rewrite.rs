@@ -9,15 +9,15 @@ use crate::actions::{Actions, use_actions};
 use crate::model::directory::{Directory, Look, ReadingEvent, RewriteProgress};
 use crate::panels::text::{ToHtml as _, around, button, with_code, within};
 use crate::words;
-use web_protocol::reader::{ExportOptions, Rewrite, Server, Written};
+use web_protocol::directory::{ExportOptions, Rewrite, Server, Written};
 
 use super::error;
 use super::records::transaction;
 
 /// Links to the repair, for data that a server cannot read.
 pub(super) fn to_repair(actions: &Actions) -> Html {
-    let reader = actions.reader().clone();
-    let go = Callback::from(move |_| reader.dispatch(ReadingEvent::Look(Look::Overview)));
+    let viewer = actions.directory_viewer().clone();
+    let go = Callback::from(move |_| viewer.dispatch(ReadingEvent::Look(Look::Overview)));
     html! {
         <>
             { words::TO_REPAIR_TEXT }
@@ -35,7 +35,8 @@ fn made(actions: &Actions, making: &RewriteProgress) -> Html {
         RewriteProgress::Refused(why) => (Text::of(""), error(why)),
         RewriteProgress::Made(written) => {
             let name = written.name.clone();
-            let open = actions.clicking(move |actions| actions.reader().open_written(&name));
+            let open =
+                actions.clicking(move |actions| actions.directory_viewer().open_written(&name));
             let buttons = vec![
                 download(actions, "choice strong", written),
                 button("choice", words::OPEN_MADE, open),
@@ -57,7 +58,7 @@ fn made(actions: &Actions, making: &RewriteProgress) -> Html {
 /// Draws the button that saves a new file.
 pub(super) fn download(actions: &Actions, class: &'static str, written: &Written) -> Html {
     let name = written.name.clone();
-    let onclick = actions.clicking(move |actions| actions.reader().save(&name));
+    let onclick = actions.clicking(move |actions| actions.directory_viewer().save(&name));
     html! {
         <button {class} {onclick}>
             { words::DOWNLOAD.html() }
@@ -104,14 +105,15 @@ pub(super) fn Export(props: &Props) -> Html {
     let is_etcd = props.server == Server::Etcd;
     let is_busy = props.exported == RewriteProgress::Working;
     let export = {
-        let (reader, until, bump) = (actions.reader().clone(), until.clone(), bump.clone());
+        let (viewer, until, bump) =
+            (actions.directory_viewer().clone(), until.clone(), bump.clone());
         let (is_snapshot, without) = (is_etcd && *is_snapshot, without.clone());
         Callback::from(move |event: SubmitEvent| {
             event.prevent_default();
             if !is_busy {
                 let (until, bump_revision) = (typed(&until), typed(&bump));
                 let without = without.cast::<HtmlTextAreaElement>().map_or_default(|it| it.value());
-                reader.make(Rewrite::Export(ExportOptions {
+                viewer.make(Rewrite::Export(ExportOptions {
                     is_snapshot,
                     until,
                     bump_revision,

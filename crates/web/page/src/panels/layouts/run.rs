@@ -49,7 +49,7 @@ pub(super) fn reader(actions: &Actions, page: &Page, motion: &SharedMotion) -> H
             <Effects {title} shown={(page.story.clone(), scene.server.clone())} />
             <div class="walk">
                 { place(actions, page, scene) }
-                { told.map_or_else(|| stage_dots(actions, scene), |told| story::steps(actions, &page.story, told)) }
+                { told.map_or_else(|| stage_dots(actions, scene), |told| story::notes(actions, &page.story, told)) }
             </div>
             <section class="say" id={SENTENCE} tabindex="-1">
                 <div aria-live="polite">{ said(actions, page, scene) }</div>

@@ -1,7 +1,7 @@
-//! The reader of a story: the steps, one sentence, the cluster view and one panel. The [reader of a run](super::run)
+//! The reader of a story: the notes, one sentence, the cluster view and one panel. The [reader of a run](super::run)
 //! has the same parts.
 //!
-//! Once an injected bug has violated an invariant, steps about the logs also show the same run without the bug.
+//! Once an injected bug has violated an invariant, notes about the logs also show the same run without the bug.
 
 use sim_view::{NarrationView, Staging};
 use yew::prelude::*;
@@ -42,7 +42,7 @@ pub(super) fn story(actions: &Actions, page: &Page, motion: &SharedMotion) -> Ht
     let (Some(scene), Some(narration)) = (&page.scene, page.narration()) else {
         return [notices(actions, page), super::starting(page)].into_iter().collect();
     };
-    let is_there = page.story.has_arrived() && narration.number == page.story.step;
+    let is_there = page.story.has_arrived() && narration.number == page.story.note;
     let panel = narration.look.as_ref().map_or("", |look| &look.panel);
     let is_asking = is_there && !narration.answers.is_empty() && page.story.answer.is_none();
     let is_violated = !scene.violations.is_empty() && narration.answers.is_empty();
@@ -58,7 +58,7 @@ pub(super) fn story(actions: &Actions, page: &Page, motion: &SharedMotion) -> Ht
     // A lesson says in its own words what went wrong.
     let has_banner = is_violated && narration.staging.hide.is_empty();
     let violation = has_banner.then(|| first_violation(actions, page, scene)).flatten();
-    // On the way to a step, the picture keeps the clauses of the step before it, but asks for no click.
+    // On the way to a note, the picture keeps the clauses of the note before it, but asks for no click.
     let staging = Staging {
         click: narration.staging.click.clone().filter(|_| is_there),
         ..narration.staging.clone()
@@ -74,13 +74,13 @@ pub(super) fn story(actions: &Actions, page: &Page, motion: &SharedMotion) -> Ht
                 has_test={is_there && panel == CRASH_TEST}
                 shown={(page.story.clone(), scene.server.clone())}
             />
-            { steps(actions, &page.story, narration) }
+            { notes(actions, &page.story, narration) }
             <section class="say" id={SENTENCE} tabindex="-1" data-hidden={hidden.clone()}>
                 <div aria-live="polite" onpointerover={|event| sentence::point(&event)}>
                     if let Some(why) = &narration.unreached {
                         <h2 class="broken" role="alert">{ with_code(&why.spoken()) }</h2>
                     } else if is_there {
-                        { step(actions, page, scene, narration) }
+                        { note(actions, page, scene, narration) }
                     } else {
                         { on_the_way(page, scene, narration) }
                     }
@@ -110,7 +110,7 @@ pub(super) fn one_run(
     (panel, staging): (&str, Staging),
 ) -> Html {
     if let Some((other, own)) = staging.beside.clone().zip(storage::Props::of(page)) {
-        return html! { <Both {own} {other} step={page.story.reached.unwrap_or(1).max(1)} /> };
+        return html! { <Both {own} {other} note={page.story.reached.unwrap_or(1).max(1)} /> };
     }
     if page.shows_over_time() {
         return html! {
@@ -176,17 +176,17 @@ pub(super) fn one_run(
     }
 }
 
-/// Draws a dot for each step, above the word that the step has introduced.
-pub(super) fn steps(actions: &Actions, story: &Story, narration: &NarrationView) -> Html {
-    let step = |step: u32| {
-        let onclick = actions.clicking(move |actions| go::go(actions, step, false));
-        let word = narration.words.get(step as usize - 1).and_then(Option::as_ref);
+/// Draws a dot for each note, above the word that the note has introduced.
+pub(super) fn notes(actions: &Actions, story: &Story, narration: &NarrationView) -> Html {
+    let note = |note: u32| {
+        let onclick = actions.clicking(move |actions| go::go(actions, note, false));
+        let word = narration.words.get(note as usize - 1).and_then(Option::as_ref);
         let word = word.map(|(word, sentence)| words::introduced(word, sentence));
-        let is_current = step == story.step && !(story.is_between && story.has_arrived());
-        dot((step <= story.step, is_current), words::note(step), word, onclick)
+        let is_current = note == story.note && !(story.is_between && story.has_arrived());
+        dot((note <= story.note, is_current), words::note(note), word, onclick)
     };
     html! {
-        <ol class="way" aria-label={words::NOTES.spoken()}>{ for (1..=narration.of).map(step) }</ol>
+        <ol class="way" aria-label={words::NOTES.spoken()}>{ for (1..=narration.of).map(note) }</ol>
     }
 }
 
@@ -211,11 +211,11 @@ pub(super) fn dot(
     }
 }
 
-/// Draws what to watch during an animation: the `meanwhile` text, or else the next step's own.
+/// Draws what to watch during an animation: the `meanwhile` text, or else the next note's own.
 fn on_the_way(page: &Page, scene: &ViewModel, narration: &NarrationView) -> Html {
     let text = match narration {
-        _ if narration.number + 1 < page.story.step => words::running_to(page.story.step),
-        _ if narration.number + 1 > page.story.step => String::new(),
+        _ if narration.number + 1 < page.story.note => words::running_to(page.story.note),
+        _ if narration.number + 1 > page.story.note => String::new(),
         NarrationView { meanwhile, upcoming, .. } if meanwhile.is_empty() => {
             words::story(upcoming).replace('*', "")
         }
@@ -224,8 +224,8 @@ fn on_the_way(page: &Page, scene: &ViewModel, narration: &NarrationView) -> Html
     within("h2", "watching", sentence(page, scene, &text, false))
 }
 
-/// Draws the step's sentence with its answers, commands or links.
-fn step(actions: &Actions, page: &Page, scene: &ViewModel, narration: &NarrationView) -> Html {
+/// Draws the note's sentence with its answers, commands or links.
+fn note(actions: &Actions, page: &Page, scene: &ViewModel, narration: &NarrationView) -> Html {
     let Staging { word, click, sources, .. } = &narration.staging;
     let text = match page.story.missed.zip(click.as_ref()) {
         Some((clicked, (wanted, command))) => words::missed(clicked, *wanted, command),
@@ -256,7 +256,7 @@ fn step(actions: &Actions, page: &Page, scene: &ViewModel, narration: &Narration
     }
 }
 
-/// Draws the answers to the step's question, or the verdict on the chosen one.
+/// Draws the answers to the note's question, or the verdict on the chosen one.
 pub(super) fn answers(
     actions: &Actions,
     page: &Page,
@@ -327,7 +327,7 @@ pub(super) fn buttons(
         _ if !is_there || narration.number < narration.of => ("big strong", words::NEXT),
         _ if go::after_notes(page).is_some() => ("big strong", words::NEXT),
         _ if page.is_embedded || page.reads_run() => ("big strong", words::AGAIN),
-        _ if page.fixed_step().is_some() => ("big strong", words::GO_ON_FIXED),
+        _ if page.fixed_note().is_some() => ("big strong", words::GO_ON_FIXED),
         (Address::Story { .. }, Address::Course) => ("big strong", words::NEXT_LESSON),
         (Address::Story { .. }, _) => ("big strong", words::NEXT_STORY),
         (Address::Course, _) => ("big strong", words::COURSE),
@@ -357,7 +357,7 @@ pub(super) struct EffectsProps {
     pub(super) shown: (Story, Option<crate::model::view_model::Depth>),
 }
 
-/// Names the document, asks for the run without the bug or for a crash test, and scrolls to what a step points at.
+/// Names the document, asks for the run without the bug or for a crash test, and scrolls to what a note points at.
 #[component]
 pub(super) fn Effects(props: &EffectsProps) -> Html {
     let actions = use_actions();
@@ -389,7 +389,7 @@ pub(super) fn Effects(props: &EffectsProps) -> Html {
     use_effect_with(props.shown.clone(), move |(story, _)| {
         let mut in_view = None;
         if story.has_arrived() {
-            sentence::flash(story.step);
+            sentence::flash(story.note);
             in_view = crate::actions::in_view::InView::keep();
         }
         move || drop(in_view)

@@ -208,10 +208,10 @@ fn run(
                 caret::remember(&before);
                 let line = if to_here { before.split('\n').count() } else { 0 };
                 let line = u32::try_from(line).unwrap_or(u32::MAX);
-                let step = actions.request(Request::StopAtLine(line)).await;
+                let note = actions.request(Request::NoteAtLine(line)).await;
                 actions.dispatch(PageEvent::Done(|card| matches!(card, Card::Editor)));
-                if let Ok(Answer::Stop(Some(step))) = step {
-                    return navigation::start_draft(&actions, text, to_here.then_some(step));
+                if let Ok(Answer::Note(Some(note))) = note {
+                    return navigation::start_draft(&actions, text, to_here.then_some(note));
                 }
                 actions.dispatch(PageEvent::DraftInWorkbench);
                 if !to_here {

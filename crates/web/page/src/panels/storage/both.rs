@@ -1,4 +1,4 @@
-//! Storage of two engines side by side: the open story, and the same step of the story that its `beside` clause names.
+//! Storage of two engines side by side: the open story, and the same note of the story that its `beside` clause names.
 
 use std::rc::Rc;
 
@@ -23,17 +23,17 @@ pub(crate) struct Props {
     pub(crate) own: Picture,
     /// The other story's name.
     pub(crate) other: String,
-    pub(crate) step: u32,
+    pub(crate) note: u32,
 }
 
 #[component]
 pub(crate) fn Both(props: &Props) -> Html {
     let (actions, engine, other) = (use_actions(), use_engine(), use_state(|| None));
     let shown = other.setter();
-    use_effect_with((props.other.clone(), props.step), move |(name, step)| {
-        let (name, step) = (name.clone(), *step);
+    use_effect_with((props.other.clone(), props.note), move |(name, note)| {
+        let (name, note) = (name.clone(), *note);
         spawn_local(async move {
-            match picture(&actions, &name, step).await {
+            match picture(&actions, &name, note).await {
                 Ok(found) => shown.set(found),
                 Err(why) => actions.dispatch(PageEvent::Refused(why)),
             }
@@ -77,7 +77,7 @@ async fn picture(
     let all = scenarios::all(actions).await?;
     let (story, _) = named(&all, name).ok_or_else(|| words::no_story(name))?;
     let text = story.text.clone();
-    let answer = actions.request(Request::StoryStop(text, number)).await;
+    let answer = actions.request(Request::StoryNote(text, number)).await;
     let Answer::View(view) = answer.map_err(|refusal| refusal.say())? else { return Ok(None) };
     let View { cluster, server, storage, annotations, writes, .. } = *view;
     let engine = EngineText::of(Engine::of(story.engine(), cluster.nodes.len() > 1));

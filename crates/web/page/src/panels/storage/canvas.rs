@@ -101,7 +101,7 @@ pub(super) struct Canvas<'a> {
     /// For the clicks that only open something. `None` where a story chooses the depth.
     pub(super) links: Option<&'a Actions>,
     /// What those clicks do in an opened data directory.
-    pub(super) reader: Option<&'a Callback<Detail>>,
+    pub(super) directory: Option<&'a Callback<Detail>>,
     /// The [ID](Canvas::write_id) of the write that the user points at.
     pub(super) lit: Option<String>,
 }
@@ -121,7 +121,7 @@ impl<'a> Canvas<'a> {
             actions: (props.setting == Setting::Workbench).then_some(actions),
             links: matches!(props.setting, Setting::Workbench | Setting::CrashTest)
                 .then_some(actions),
-            reader: None,
+            directory: None,
             lit: None,
         }
     }
@@ -133,12 +133,12 @@ impl<'a> Canvas<'a> {
 
     /// Returns what opens a box, a record or a page.
     pub(super) fn opener(&self) -> Option<Callback<Detail>> {
-        self.reader.cloned().or_else(|| self.links.map(opener))
+        self.directory.cloned().or_else(|| self.links.map(opener))
     }
 
     /// Returns the element for something that a click opens.
     pub(super) fn tag(&self) -> &'static str {
-        if self.links.is_some() || self.reader.is_some() { "button" } else { "p" }
+        if self.links.is_some() || self.directory.is_some() { "button" } else { "p" }
     }
 
     /// Names a write in all its places, and returns the class that lights it. Only a followed write links its entry to

@@ -81,7 +81,7 @@ pub(super) fn draw(canvas: &Canvas<'_>, state: &Revisions, tree: &PageTree, is_o
         named(canvas, name, next, None, bar)
     });
     // A directory's picture has only the file that the user has chosen.
-    let name = canvas.reader.and(canvas.view.files.first()).map_or("db", |file| file.name());
+    let name = canvas.directory.and(canvas.view.files.first()).map_or("db", |file| file.name());
     html! { <>{ named(canvas, name, file, quota, own) }{ next }</> }
 }
 

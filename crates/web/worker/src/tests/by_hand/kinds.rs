@@ -2,7 +2,7 @@
 
 use sim::scenario::{Action, Line};
 use sim::view::Query;
-use web_protocol::reader::Backup;
+use web_protocol::directory::Backup;
 use web_protocol::{Saved, Selection, StepsAct};
 
 use super::*;

@@ -52,7 +52,7 @@ impl Tab {
     }
 
     fn go_to_note(&mut self, number: u32, is_animated: bool) -> Seen {
-        self.command(Command::GoToStop { number, is_animated });
+        self.command(Command::GoToNote { number, is_animated });
         for _ in 0..1_000 {
             self.play(1);
             if !self.session.run().is_moving() {
@@ -222,7 +222,7 @@ fn notes_beside_other_remarks_are_the_steps_of_a_story() {
 fn the_note_of_a_link_from_0_9_0_is_shown_through_its_step() {
     let link = include_str!("../../../../../../tests/releases/df214dbc/edited-link.txt");
     let mut tab = Tab::of_link(&Link::decode(link).expect("a released link"));
-    tab.command(Command::GoToStop { number: 1, is_animated: false });
+    tab.command(Command::GoToNote { number: 1, is_animated: false });
     tab.play(3);
     let note = tab.told();
     assert!(!note.text.is_empty() && note.look.is_none(), "{note:?}");

@@ -221,7 +221,7 @@ fn a_link_has_the_senders_numbers() {
 fn a_lesson_has_its_whole_curve_at_its_first_step_and_takes_a_setting() {
     let text = include_str!("../../../../../../www/scenarios/growing-database.scn");
     let mut tab = Tab::visiting(Run::of_scenario(&Scenario::parse(text).expect("well-formed")));
-    tab.command(Command::GoToStop { number: 1, is_animated: false });
+    tab.command(Command::GoToNote { number: 1, is_animated: false });
     tab.look_over_time(Dashed::Original, false);
     let has_alarm = |curves: &sim::view::CurvesView| {
         curves.causes.iter().any(|cause| cause.kind == CauseKind::Quota)

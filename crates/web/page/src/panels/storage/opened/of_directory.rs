@@ -32,7 +32,7 @@ pub(crate) fn Files(Props { view, engine, open }: &Props) -> Html {
     let (actions, root) = (use_actions(), use_node_ref());
     let size = Size::of(use_size(&root));
     let props = storage::Props::apart(view.clone(), Node(1), Part::Down, Setting::Guided);
-    let canvas = &Canvas { reader: Some(open), ..Canvas::new(&props, size, engine, &actions) };
+    let canvas = &Canvas { directory: Some(open), ..Canvas::new(&props, size, engine, &actions) };
     let StateView::Revisions(state) = &view.state else { return Html::default() };
     html! {
         <section

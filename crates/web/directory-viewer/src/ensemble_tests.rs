@@ -13,7 +13,7 @@ use super::boot::boot;
 use super::boot_tests::{act, lived, revived};
 use super::dropped::{self, Dropped};
 use super::ensemble::SERVERS_MAX;
-use web_protocol::reader::{Bootable, ReaderReply};
+use web_protocol::directory::{Bootable, DirectoryReply};
 
 fn archive(name: &str) -> Option<Vec<DataFile>> {
     let bytes = fs::read(reference::data(&format!("corpus/zookeeper-ensemble/{name}"))?).unwrap();
@@ -27,10 +27,10 @@ fn only(files: &[DataFile], folders: &[&str]) -> Vec<DataFile> {
 
 fn booted(files: &[DataFile]) -> Result<Bootable, Phrase> {
     let told = boot(files);
-    if let ReaderReply::Refused(why) = told {
+    if let DirectoryReply::Refused(why) = told {
         return Err(why);
     }
-    let ReaderReply::Bootable(session) = told else { panic!("{told:?}") };
+    let DirectoryReply::Bootable(session) = told else { panic!("{told:?}") };
     Ok(*session)
 }
 

@@ -4,7 +4,7 @@ use etcd_datadir::{DataDir, DataFile, Kind, Piece, PieceIndex};
 use sim_tools::viewer::etcd::tree_of_file;
 
 use super::records::piece_of;
-use web_protocol::reader::{PIECE_BYTES, PageMap, Pieces, ROWS_MAX};
+use web_protocol::directory::{PIECE_BYTES, PageMap, Pieces, ROWS_MAX};
 
 /// Lists the files that have pieces, databases first. Includes files with a damaged header.
 pub(super) fn files(directory: &DataDir) -> Vec<String> {

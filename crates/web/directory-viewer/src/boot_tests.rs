@@ -14,7 +14,7 @@ use sim::world::World;
 use super::boot::boot;
 use super::directory::Directory;
 use super::dropped::{self, Dropped};
-use web_protocol::reader::{Bootable, Question, ReaderReply};
+use web_protocol::directory::{Bootable, DirectoryReply, Question};
 use web_store::{Stored, file};
 use web_worker::persistence::revive;
 
@@ -43,7 +43,7 @@ pub(super) fn lived(text: &str) -> World {
 
 fn session(files: &[DataFile]) -> Bootable {
     match boot(files) {
-        ReaderReply::Bootable(session) => *session,
+        DirectoryReply::Bootable(session) => *session,
         other => panic!("{other:?}"),
     }
 }
@@ -152,7 +152,7 @@ fn directories_that_do_not_belong_together_are_refused() {
     let mut files = files_of(&one, &[1]);
     files.extend(files_of(&other, &[1]).iter().map(|file| file.at(format!("other/{}", file.path))));
     let refused = |files: &[DataFile]| match boot(files) {
-        ReaderReply::Refused(why) => why,
+        DirectoryReply::Refused(why) => why,
         other => panic!("{other:?}"),
     };
     assert!(refused(&files).contains("different clusters"));
@@ -214,7 +214,7 @@ fn real_directories_of_zookeeper_boot_take_a_write_and_break_no_promise() {
     {
         let dropped = vec![Dropped::new("archive", std::fs::read(&path).unwrap())];
         let mut directory = Directory::open("archive", dropped, "").unwrap();
-        let ReaderReply::Bootable(session) = directory.answer(&Question::Boot) else {
+        let DirectoryReply::Bootable(session) = directory.answer(&Question::Boot) else {
             panic!("{}", path.display())
         };
         let mut world = revived(&session);

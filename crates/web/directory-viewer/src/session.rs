@@ -1,4 +1,4 @@
-//! The reader's state: the files, the open directory and its last verdict.
+//! The directory viewer's state: the files, the open directory and its last verdict.
 //!
 //! A repair replaces the directory with the repaired copy, so that only one of them is in memory. Every later query,
 //! including a boot, applies to the copy. To return to the source directory, the UI opens it again.
@@ -14,12 +14,12 @@ use super::diagnosis::{self, Flip, Repair};
 use super::directory::Directory;
 use super::opened::OpenError;
 use super::rewrite::Rewritten;
-use web_protocol::reader::{Diagnosis, Question, ReaderReply, Repaired, Rewrite, Written};
+use web_protocol::directory::{Diagnosis, DirectoryReply, Question, Repaired, Rewrite, Written};
 
-/// Stores a new file outside the reader, and returns its length.
+/// Stores a new file outside the directory viewer, and returns its length.
 pub type Save<'a> = &'a mut dyn FnMut(&Rewritten) -> io::Result<u64>;
 
-/// The state of a reader.
+/// The state of a directory viewer.
 #[derive(Debug, Default)]
 pub struct Session {
     files: Vec<DataFile>,
@@ -51,19 +51,25 @@ impl Session {
     }
 
     /// Answers a question.
-    pub fn answer(&mut self, question: &Question, save: Save<'_>) -> ReaderReply {
-        self.try_answer(question, save).unwrap_or_else(ReaderReply::Refused)
+    pub fn answer(&mut self, question: &Question, save: Save<'_>) -> DirectoryReply {
+        self.try_answer(question, save).unwrap_or_else(DirectoryReply::Refused)
     }
 
     #[expect(clippy::wildcard_enum_match_arm, reason = "the directory answers all other questions")]
-    fn try_answer(&mut self, question: &Question, save: Save<'_>) -> Result<ReaderReply, Phrase> {
+    fn try_answer(
+        &mut self,
+        question: &Question,
+        save: Save<'_>,
+    ) -> Result<DirectoryReply, Phrase> {
         Ok(match question {
             Question::Boot if self.directory.is_none() => boot(&self.files),
-            Question::Members => ReaderReply::Diagram(super::members::compare(&self.files)?),
-            Question::Verify { release } => ReaderReply::Verified(Box::new(self.verify(release)?)),
+            Question::Members => DirectoryReply::Diagram(super::members::compare(&self.files)?),
+            Question::Verify { release } => {
+                DirectoryReply::Verified(Box::new(self.verify(release)?))
+            }
             Question::Diagram { finding } => {
                 let directory = self.directory.as_ref().ok_or_else(nothing_open)?;
-                ReaderReply::Diagram(diagnosis::picture(directory, &self.findings, *finding))
+                DirectoryReply::Diagram(diagnosis::picture(directory, &self.findings, *finding))
             }
             Question::Make(rewrite) => self.make(rewrite, save)?,
             _ => self.directory.as_mut().ok_or_else(nothing_open)?.answer(question),
@@ -84,7 +90,7 @@ impl Session {
         Ok(diagnosis)
     }
 
-    fn make(&mut self, rewrite: &Rewrite, save: Save<'_>) -> Result<ReaderReply, Phrase> {
+    fn make(&mut self, rewrite: &Rewrite, save: Save<'_>) -> Result<DirectoryReply, Phrase> {
         let made = self.directory.as_ref().ok_or_else(nothing_open)?.rewrite(rewrite)?;
         let bytes = save(&made).map_err(|error| say!("{error}"))?;
         let Rewritten { name, notes, files, folder } = made;
@@ -95,7 +101,7 @@ impl Session {
             self.repair = Some(Repair::new(&notes, self.flip.take()));
             repaired = Some(Box::new(Repaired { description, diagnosis: self.verify(release)? }));
         }
-        Ok(ReaderReply::Written(Box::new(Written { name, bytes, notes }), repaired))
+        Ok(DirectoryReply::Written(Box::new(Written { name, bytes, notes }), repaired))
     }
 }
 

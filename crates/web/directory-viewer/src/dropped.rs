@@ -9,7 +9,7 @@ use archive::{ArchiveError, Collector};
 use bolt::{PageSource, Paged};
 use etcd_datadir::DataFile;
 
-use web_protocol::reader::SAMPLES;
+use web_protocol::directory::SAMPLES;
 
 /// One file of the user's selection.
 pub struct Dropped {

@@ -14,8 +14,8 @@ use zookeeper_datadir::{DataDir, Inspection, LogRecord, NodeSummary, Release, Un
 use super::opened::{FOR_SESSION, shortened};
 use super::records::{GAPS_DRAWN, damaged};
 use super::rewrite::{Rewritten, export_zookeeper, repair_zookeeper};
-use web_protocol::reader::{
-    Description, NodeRow, Nodes, PIECE_BYTES, Question, ROWS_MAX, ReaderReply, Records, Rewrite,
+use web_protocol::directory::{
+    Description, DirectoryReply, NodeRow, Nodes, PIECE_BYTES, Question, ROWS_MAX, Records, Rewrite,
     Server,
 };
 
@@ -80,28 +80,30 @@ impl Zookeeper {
         }
     }
 
-    pub(super) fn answer(&mut self, question: &Question) -> ReaderReply {
+    pub(super) fn answer(&mut self, question: &Question) -> DirectoryReply {
         match question {
-            Question::Records { first, rows } => ReaderReply::Records(self.records(*first, *rows)),
+            Question::Records { first, rows } => {
+                DirectoryReply::Records(self.records(*first, *rows))
+            }
             Question::Record { number } => match self.shown_row(*number, true) {
-                Some(row) => ReaderReply::Record { number: *number, row: Box::new(row) },
-                None => ReaderReply::Refused(say!("there is no record {number}")),
+                Some(row) => DirectoryReply::Record { number: *number, row: Box::new(row) },
+                None => DirectoryReply::Refused(say!("there is no record {number}")),
             },
             Question::Index { index } => {
                 let is_it =
                     |place: &TxnLocation| place.zxid.is_some_and(|zxid| number(zxid) >= *index);
-                ReaderReply::Found(self.places.iter().position(is_it).map(|place| place as u64))
+                DirectoryReply::Found(self.places.iter().position(is_it).map(|place| place as u64))
             }
             Question::Nodes { at, below, first, rows } => self
                 .nodes(*at, below, *first, *rows)
-                .map_or_else(ReaderReply::Refused, ReaderReply::Nodes),
+                .map_or_else(DirectoryReply::Refused, DirectoryReply::Nodes),
             Question::Make(_)
             | Question::Verify { .. }
             | Question::Diagram { .. }
-            | Question::Members => ReaderReply::Refused(FOR_SESSION.into()),
+            | Question::Members => DirectoryReply::Refused(FOR_SESSION.into()),
             Question::Reveal(is_revealed) => {
                 self.is_revealed = *is_revealed;
-                ReaderReply::Done
+                DirectoryReply::Done
             }
             Question::Boot => super::boot::boot_zookeeper(&self.directory),
             Question::At { segment, offset } => {
@@ -109,13 +111,15 @@ impl Zookeeper {
                 let log = log.and_then(|at| self.directory.database().logs.get(at));
                 // A file's header is no record.
                 let offset = (*offset).max(HEADER_BYTES);
-                ReaderReply::Found(log.and_then(|log| self.record_at(&log.file.path, offset)))
+                DirectoryReply::Found(log.and_then(|log| self.record_at(&log.file.path, offset)))
             }
             Question::Backup
             | Question::Keys { .. }
             | Question::Key { .. }
             | Question::Pieces { .. }
-            | Question::Piece { .. } => ReaderReply::Refused(say!("ZooKeeper has no such files")),
+            | Question::Piece { .. } => {
+                DirectoryReply::Refused(say!("ZooKeeper has no such files"))
+            }
         }
     }
 

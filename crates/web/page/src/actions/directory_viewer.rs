@@ -1,4 +1,4 @@
-//! The UI's connection to the reader, a worker that lives as long as one data directory is open.
+//! The UI's connection to the directory viewer, a worker that lives as long as one data directory is open.
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -23,8 +23,8 @@ use crate::model::layout::Drawer;
 use crate::model::page::{Page, PageEvent};
 use crate::words;
 use web_protocol::decoder::Tab;
-use web_protocol::reader::{
-    Backup, Bootable, KUBERNETES, Past, Question, ReaderReply, Rewrite, Server,
+use web_protocol::directory::{
+    Backup, Bootable, DirectoryReply, KUBERNETES, Past, Question, Rewrite, Server,
 };
 use web_protocol::{Answer, Command, Refusal, Source, Speed};
 use web_protocol::{MAGIC, Request};
@@ -37,13 +37,13 @@ pub(crate) type PathAndFile = (String, File);
 
 type Opening = oneshot::Sender<Result<JsValue, Phrase>>;
 
-/// A handle to the reader. Clones share the connection.
+/// A handle to the directory viewer. Clones share the connection.
 #[derive(Clone)]
-pub(crate) struct Reader {
+pub(crate) struct DirectoryViewer {
     inner: Rc<Inner>,
 }
 
-impl PartialEq for Reader {
+impl PartialEq for DirectoryViewer {
     fn eq(&self, other: &Self) -> bool {
         Rc::ptr_eq(&self.inner, &other.inner)
     }
@@ -72,12 +72,12 @@ struct Session {
     decoder: Option<Decoder>,
     /// The caller waiting for the inspection report.
     tell: Option<Opening>,
-    /// Pending questions. The reader answers them in order.
+    /// Pending questions. The directory viewer answers them in order.
     asked: VecDeque<Question>,
     /// The next key query, deferred until the pending query is answered. Dragging the revision line produces queries
     /// faster than a large store can answer them.
     next_keys: Option<Question>,
-    /// The console command to run in the cluster that the reader is building.
+    /// The console command to run in the cluster that the directory viewer is building.
     first_command: Option<String>,
     /// The latest repair and the latest export, by file name.
     written: Map<String, File>,
@@ -93,10 +93,12 @@ impl Drop for Session {
     }
 }
 
-impl Reader {
-    pub(crate) fn new(page: UseReducerDispatcher<Page>, worker: Option<Bridge>) -> Reader {
+impl DirectoryViewer {
+    pub(crate) fn new(page: UseReducerDispatcher<Page>, worker: Option<Bridge>) -> DirectoryViewer {
         let (files, folder, server, session, opening) = Default::default();
-        Reader { inner: Rc::new(Inner { page, worker, files, folder, server, session, opening }) }
+        DirectoryViewer {
+            inner: Rc::new(Inner { page, worker, files, folder, server, session, opening }),
+        }
     }
 
     /// Opens files, replacing the open directory. Returns the inspection report or an error.
@@ -138,10 +140,10 @@ impl Reader {
 
     /// Opens one data directory from the last selection.
     pub(crate) fn open_folder(&self, folder: &str) {
-        let (reader, folder) = (self.clone(), folder.to_owned());
+        let (viewer, folder) = (self.clone(), folder.to_owned());
         spawn_local(async move {
             // The UI shows the result or the error.
-            let _ = reader.open_below(&folder).await;
+            let _ = viewer.open_below(&folder).await;
         });
     }
 
@@ -170,7 +172,7 @@ impl Reader {
         match inner.start(opening) {
             Ok(inspection) => match inspection.await {
                 Ok(inspection) => inspection,
-                Err(_) => Err(words::READER_CLOSED.into()),
+                Err(_) => Err(words::VIEWER_CLOSED.into()),
             },
             Err(why) => {
                 inner.dispatch(ReadingEvent::Failed(why.clone()));
@@ -181,18 +183,18 @@ impl Reader {
 
     /// Opens the user's selection: a data directory, a scenario or a saved session.
     pub(crate) fn open_and_forget(&self, name: String, files: Vec<PathAndFile>) {
-        let reader = self.clone();
+        let viewer = self.clone();
         self.open_with(async move {
             if let [(path, file)] = &files[..] {
                 if path.to_ascii_lowercase().ends_with(".scn") {
-                    return reader.inner.load_scenario(&name, file).await;
+                    return viewer.inner.load_scenario(&name, file).await;
                 }
                 if is_session(file).await {
-                    return reader.inner.open_session(&name, file).await;
+                    return viewer.inner.open_session(&name, file).await;
                 }
             }
             // The UI shows the result or the error.
-            let _ = reader.open(name, files).await;
+            let _ = viewer.open(name, files).await;
         });
     }
 
@@ -257,7 +259,7 @@ impl Reader {
         }
     }
 
-    /// Terminates the reader, which frees its memory.
+    /// Terminates the directory viewer, which frees its memory.
     pub(crate) fn close(&self) {
         self.inner.opening.end();
         self.inner.session.take();
@@ -326,8 +328,8 @@ impl Inner {
         self: &Rc<Self>,
         opening: Array,
     ) -> Result<oneshot::Receiver<Result<JsValue, Phrase>>, Phrase> {
-        let worker = bridge::spawn("reader", "")
-            .map_err(|error| words::reader_not_started(&format!("{error:?}")))?;
+        let worker = bridge::spawn("directory_viewer", "")
+            .map_err(|error| words::viewer_not_started(&format!("{error:?}")))?;
         let message = Closure::<dyn FnMut(MessageEvent)>::new({
             let inner = Rc::clone(self);
             move |event: MessageEvent| inner.hear(&event.data())
@@ -357,9 +359,9 @@ impl Inner {
         Ok(inspection)
     }
 
-    /// Handles a reader that panicked or ran out of memory.
+    /// Handles a directory viewer that panicked or ran out of memory.
     fn stopped(self: &Rc<Self>, message: &Phrase) {
-        let why = words::reader_stopped(message);
+        let why = words::viewer_stopped(message);
         let inner = Rc::clone(self);
         // Defer, because the session owns the running closure.
         spawn_local(async move {
@@ -372,11 +374,11 @@ impl Inner {
         });
     }
 
-    /// Passes the session file built by the reader to the simulation worker.
+    /// Passes the session file built by the directory viewer to the simulation worker.
     fn boot(self: &Rc<Self>, session: Bootable) {
         let inner = Rc::clone(self);
         let Some(worker) = self.worker.clone() else { return self.dispatch(ReadingEvent::Close) };
-        // Defer, because the reader owns the running closure.
+        // Defer, because the directory viewer owns the running closure.
         worker.clone().spawn(Box::pin(async move {
             let command = inner.session.take().and_then(|it| it.first_command.clone());
             let Bootable { file, said } = session;
@@ -405,7 +407,7 @@ impl Inner {
         }));
     }
 
-    /// Passes the files copied by the reader to the simulation worker.
+    /// Passes the files copied by the directory viewer to the simulation worker.
     fn rehearse(self: &Rc<Self>, backup: Backup) {
         let (inner, Some(worker)) = (Rc::clone(self), &self.worker) else { return };
         let opened = worker.request(Request::Open(Source::Backup(backup)));
@@ -421,13 +423,13 @@ impl Inner {
 
     fn hear(self: &Rc<Self>, data: &JsValue) {
         let Some((question, told, beside)) = self.take(data) else { return };
-        if let ReaderReply::Bootable(session) = told {
+        if let DirectoryReply::Bootable(session) = told {
             return self.boot(*session);
         }
-        if let ReaderReply::Backup(backup) = told {
+        if let DirectoryReply::Backup(backup) = told {
             return self.rehearse(backup);
         }
-        if let ReaderReply::Written(written, repaired) = &told
+        if let DirectoryReply::Written(written, repaired) = &told
             && let Some(session) = self.session.borrow_mut().as_mut()
         {
             let (name, file): (_, File) = (&written.name, beside.unchecked_into());
@@ -444,7 +446,7 @@ impl Inner {
         let found = match (&question, &told) {
             (
                 Some(Question::Index { .. } | Question::At { .. }),
-                ReaderReply::Found(Some(number)),
+                DirectoryReply::Found(Some(number)),
             ) => Some(*number),
             _ => None,
         };
@@ -455,7 +457,7 @@ impl Inner {
     }
 
     /// Matches an answer and its attached data to the pending question.
-    fn take(&self, data: &JsValue) -> Option<(Option<Question>, ReaderReply, JsValue)> {
+    fn take(&self, data: &JsValue) -> Option<(Option<Question>, DirectoryReply, JsValue)> {
         let mut session = self.session.borrow_mut();
         let session = session.as_mut()?;
         if *data == KUBERNETES {
@@ -465,7 +467,7 @@ impl Inner {
         if data.is_string() {
             let posted = session.worker.post_message(&session.opening);
             let refused =
-                posted.err().map(|error| ReaderReply::Refused(format!("{error:?}").into()));
+                posted.err().map(|error| DirectoryReply::Refused(format!("{error:?}").into()));
             return refused.map(|refused| (None, refused, JsValue::NULL));
         }
         let pair = data.dyn_ref::<Array>();
@@ -488,18 +490,19 @@ impl Inner {
 }
 
 impl Session {
-    fn opened(&mut self, told: &ReaderReply, inspection: JsValue) {
-        let result = if let ReaderReply::Refused(why) | ReaderReply::Several { why, .. } = told {
-            Err(why.clone())
-        } else {
-            Ok(inspection)
-        };
-        if let ReaderReply::Opened(description) = told {
+    fn opened(&mut self, told: &DirectoryReply, inspection: JsValue) {
+        let result =
+            if let DirectoryReply::Refused(why) | DirectoryReply::Several { why, .. } = told {
+                Err(why.clone())
+            } else {
+                Ok(inspection)
+            };
+        if let DirectoryReply::Opened(description) = told {
             self.ask_contents(description.server);
             // Verify last: it is the slowest step, since it reads the database several times.
             self.ask(Question::Verify { release: String::new() });
         }
-        if let ReaderReply::Several { .. } = told {
+        if let DirectoryReply::Several { .. } = told {
             self.ask(Question::Members);
         }
         if let Some(tell) = self.tell.take() {
@@ -540,12 +543,12 @@ async fn step_to_leader(worker: &Bridge) {
 }
 
 /// Returns the implementation of `importFile`.
-pub(crate) fn importer(reader: &Reader) -> impl Fn(File) -> Imported + 'static {
-    let reader = reader.clone();
+pub(crate) fn importer(viewer: &DirectoryViewer) -> impl Fn(File) -> Imported + 'static {
+    let viewer = viewer.clone();
     move |file| {
-        let reader = reader.clone();
+        let viewer = viewer.clone();
         Box::pin(async move {
-            reader.open(file.name(), vec![(file.name(), file)]).await.map_err(Phrase::into_english)
+            viewer.open(file.name(), vec![(file.name(), file)]).await.map_err(Phrase::into_english)
         })
     }
 }
@@ -562,7 +565,7 @@ pub(crate) fn window_of(number: u64) -> u64 {
     number - number % u64::from(ROWS)
 }
 
-fn decode(buffer: &JsValue) -> Option<ReaderReply> {
+fn decode(buffer: &JsValue) -> Option<DirectoryReply> {
     let bytes = Uint8Array::new(buffer.dyn_ref::<ArrayBuffer>()?).to_vec();
     let told = postcard::from_bytes(&bytes);
     told.inspect_err(|error| web_sys::console::error_1(&error.to_string().into())).ok()

@@ -10,7 +10,7 @@ use super::directory::Directory;
 use super::dropped::Dropped;
 use super::rewrite_tests::{lines, reopened, repaired, verdict};
 use super::tests::{Written, archive};
-use web_protocol::reader::{self, Question, ReaderReply};
+use web_protocol::directory::{self, DirectoryReply, Question};
 
 const SAMPLES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../www/samples.tgz");
 const KUBERNETES: &str = "kubernetes-snapshot/snapshot.db";
@@ -45,7 +45,7 @@ const SCENARIOS: [(&str, &str); 2] = [
     ),
 ];
 
-/// `cargo test -p quorarium-web-reader --lib samples -- --ignored` writes them again.
+/// `cargo test -p quorarium-web-directory-viewer --lib samples -- --ignored` writes them again.
 #[test]
 #[ignore = "writes a file into the repository"]
 fn the_samples_are_written() {
@@ -93,7 +93,10 @@ fn damage(state: &str, log: &mut Vec<u8>, last: usize) {
 }
 
 pub(super) fn sample(engine: &str, state: &str) -> Directory {
-    let file = Dropped::new(reader::SAMPLES, std::fs::read(SAMPLES).expect("it is there"));
+    let file = Dropped::new(
+        web_protocol::directory::SAMPLES,
+        std::fs::read(SAMPLES).expect("it is there"),
+    );
     Directory::open("samples", vec![file], &format!("{engine}-{state}/")).expect("it opens")
 }
 
@@ -124,7 +127,8 @@ fn only_the_kubernetes_sample_starts_the_decoder() {
 
 #[test]
 fn a_directory_of_zookeeper_boots_with_its_tree_and_its_sessions_expire() {
-    let ReaderReply::Bootable(session) = sample("zookeeper", "torn").answer(&Question::Boot) else {
+    let DirectoryReply::Bootable(session) = sample("zookeeper", "torn").answer(&Question::Boot)
+    else {
         panic!("it does not boot")
     };
     let mut world = revived(&session);

@@ -17,7 +17,7 @@ use prost::Message as _;
 use sim::view::{LogFile, RecordSlice, TickKind, TileState, WalRow};
 use sim_tools::viewer::etcd::{mask_row, named_snapshot, tick_kind, wal_row_without_fields};
 
-use web_protocol::reader::{PIECE_BYTES, ROWS_MAX};
+use web_protocol::directory::{PIECE_BYTES, ROWS_MAX};
 
 /// All records of a log.
 #[derive(Debug, Default)]

@@ -1,4 +1,4 @@
-//! Reads a scenario's comments and remarks into the stops of its story. A comment takes the time of the line after it.
+//! Reads a scenario's comments and remarks into the notes of its story. A comment takes the time of the line after it.
 
 use crate::scenario::{
     Action, Condition, Cue, Highlight, Line, Question, Remark, Runs, Scenario, Statement,
@@ -6,7 +6,7 @@ use crate::scenario::{
 };
 use crate::view::{Staging, TryView};
 
-/// When a stop is due.
+/// When a note is due.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Due {
     #[default]
@@ -17,29 +17,29 @@ pub(super) enum Due {
     Then,
 }
 
-/// One step of a story.
+/// One sentence or question of a story.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Stop {
+pub(super) struct Note {
     pub(super) at_ns: u64,
     pub(super) due: Due,
-    /// For a `then` stop, these are the conditions of the stop before it.
+    /// For a `then` note, these are the conditions of the note before it.
     pub(super) when: Vec<Condition>,
     pub(super) look: Option<Highlight>,
     pub(super) staging: Staging,
-    /// The text to show on the way to this stop, and the time from which it applies.
+    /// The text to show on the way to this note, and the time from which it applies.
     pub(super) meanwhile: Option<(u64, String)>,
     pub(super) text: String,
     pub(super) question: Option<Question>,
     /// The reason for each answer to the question.
     pub(super) reasons: Vec<String>,
     pub(super) task: Option<TryView>,
-    /// Whether only the run with the injected bug has this stop.
+    /// Whether only the run with the injected bug has this note.
     pub(super) is_of_bug: bool,
-    /// The line numbers of the stop's notes and questions.
+    /// The line numbers of its remarks.
     pub(super) lines: Vec<u32>,
 }
 
-impl Stop {
+impl Note {
     fn is_timed(&self) -> bool {
         matches!(self.due, Due::AtItsTime | Due::AfterActions)
     }
@@ -60,11 +60,11 @@ impl Stop {
     }
 }
 
-/// Collects stops from a scenario's lines.
+/// Collects notes from a scenario's lines.
 #[derive(Default)]
 struct Reader {
     has_bug: bool,
-    stops: Vec<Stop>,
+    notes: Vec<Note>,
     lines: Vec<(u64, Line)>,
     /// Comments that will take the time of the next line.
     comments: Vec<Line>,
@@ -76,20 +76,20 @@ struct Reader {
 }
 
 impl Reader {
-    /// Returns the stop at this time, creating it if needed. Remarks at the same time share a stop.
-    fn timed(&mut self, at_ns: u64) -> &mut Stop {
-        let is_new = self.stops.last().is_none_or(|last| !last.is_timed() || last.at_ns != at_ns);
+    /// Returns the note at this time, creating it if needed. Remarks at the same time share a note.
+    fn timed(&mut self, at_ns: u64) -> &mut Note {
+        let is_new = self.notes.last().is_none_or(|last| !last.is_timed() || last.at_ns != at_ns);
         if is_new {
             let due = if self.acted_ns == Some(at_ns) { Due::AfterActions } else { Due::AtItsTime };
             return self.push(at_ns, due, Vec::new());
         }
-        self.stops.last_mut().expect("there is one now")
+        self.notes.last_mut().expect("there is one now")
     }
 
-    fn push(&mut self, at_ns: u64, due: Due, when: Vec<Condition>) -> &mut Stop {
+    fn push(&mut self, at_ns: u64, due: Due, when: Vec<Condition>) -> &mut Note {
         let meanwhile = self.meanwhile.take();
-        self.stops.push(Stop { at_ns, due, when, meanwhile, ..Stop::default() });
-        self.stops.last_mut().expect("there is one now")
+        self.notes.push(Note { at_ns, due, when, meanwhile, ..Note::default() });
+        self.notes.last_mut().expect("there is one now")
     }
 
     /// Assigns a time to the pending comments.
@@ -123,36 +123,36 @@ impl Reader {
             Remark::Stage(_) => return,
             Remark::Try(task) => {
                 return self
-                    .stops
+                    .notes
                     .last_mut()
                     .into_iter()
-                    .for_each(|stop| stop.task = Some(task.clone()));
+                    .for_each(|note| note.task = Some(task.clone()));
             }
             Remark::Reason(answer, reason) => {
-                let asking = self.stops.last_mut().filter(|_| !self.is_skipping);
-                return asking.into_iter().for_each(|stop| stop.explain(answer, reason));
+                let asking = self.notes.last_mut().filter(|_| !self.is_skipping);
+                return asking.into_iter().for_each(|note| note.explain(answer, reason));
             }
         };
         // Each note on a command has its own picture, also if several have one time.
-        let follows = |before: &&Stop| is_then || step.is_some() && before.at_ns == at_ns;
-        let stop = match self.stops.last().filter(follows) {
+        let follows = |before: &&Note| is_then || step.is_some() && before.at_ns == at_ns;
+        let note = match self.notes.last().filter(follows) {
             Some(before) => self.push(before.at_ns, Due::Then, before.when.clone()),
             None if when.is_empty() => self.timed(at_ns),
             None => self.push(at_ns, Due::WhenMet, when),
         };
         if staging != Staging::default() {
-            stop.staging = staging;
+            note.staging = staging;
         }
-        stop.say(text);
-        stop.is_of_bug |= runs == Runs::Broken;
-        stop.look = look.or(stop.look.take());
-        stop.question = question.or(stop.question.take());
-        stop.lines.push(line);
+        note.say(text);
+        note.is_of_bug |= runs == Runs::Broken;
+        note.look = look.or(note.look.take());
+        note.question = question.or(note.question.take());
+        note.lines.push(line);
     }
 }
 
-/// Returns a scenario's stops, and the lines of its narration, each with its time.
-pub(super) fn read(scenario: &Scenario) -> (Vec<Stop>, Vec<(u64, Line)>) {
+/// Returns a scenario's notes, and the lines of its narration, each with its time.
+pub(super) fn read(scenario: &Scenario) -> (Vec<Note>, Vec<(u64, Line)>) {
     let mut reader =
         Reader { has_bug: scenario.lines.iter().any(Line::is_bug), ..Reader::default() };
     for line in &scenario.lines {
@@ -174,10 +174,10 @@ pub(super) fn read(scenario: &Scenario) -> (Vec<Stop>, Vec<(u64, Line)>) {
         }
     }
     reader.comment(scenario.ends_ns());
-    // A story ends at its last conditional stop, unless that stop asks a question.
-    let has_end = |last: &Stop| !last.is_timed() && last.question.is_none();
-    if reader.stops.last().is_some_and(|last| !has_end(last)) {
+    // A story ends at its last conditional note, unless that note asks a question.
+    let has_end = |last: &Note| !last.is_timed() && last.question.is_none();
+    if reader.notes.last().is_some_and(|last| !has_end(last)) {
         reader.timed(scenario.ends_ns());
     }
-    (reader.stops, reader.lines)
+    (reader.notes, reader.lines)
 }

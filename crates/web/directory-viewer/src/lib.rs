@@ -1,4 +1,4 @@
-//! The reader, which parses a data directory or snapshot file that the user opened.
+//! The directory viewer, which parses a data directory or snapshot file that the user opened.
 //!
 //! It runs in its own worker, from the first file until the directory is closed, so it neither enlarges nor blocks the
 //! simulation worker.
@@ -21,7 +21,7 @@
 //! | `shell`, `file` | messaging and file access (browser only) |
 //!
 //! Everything except the shell works on plain data. Long lists are returned in windows, and bytes in pieces of at most
-//! 4 KiB. Only a repaired or exported file is returned whole, as a browser `File`. The reader never modifies its input,
+//! 4 KiB. Only a repaired or exported file is returned whole, as a browser `File`. The directory viewer never modifies its input,
 //! and no input may make it panic.
 
 pub mod boot;

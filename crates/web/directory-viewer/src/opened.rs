@@ -15,8 +15,8 @@ use super::boot::boot;
 use super::pieces::{self, OpenFile};
 use super::records::RecordIndex;
 use super::rewrite::{Rewritten, export_etcd, repair_etcd};
-use web_protocol::reader::{
-    Backup, Description, Keys, Past, Question, ROWS_MAX, ReaderReply, Records, Rewrite, Server,
+use web_protocol::directory::{
+    Backup, Description, DirectoryReply, Keys, Past, Question, ROWS_MAX, Records, Rewrite, Server,
 };
 
 /// Rejects the questions that [`Session`](super::session::Session) handles.
@@ -53,17 +53,17 @@ fn named(name: &str, error: &DataDirError) -> Phrase {
 
 impl OpenError {
     /// Converts the error into a reply.
-    pub fn told(self) -> ReaderReply {
+    pub fn told(self) -> DirectoryReply {
         let why = self.say();
         match self {
             OpenError::DataDir { error: DataDirError::Several { roots, .. }, .. } => {
-                ReaderReply::Several { why, folders: roots }
+                DirectoryReply::Several { why, folders: roots }
             }
             OpenError::Several { folders, .. }
             | OpenError::DataDir { error: DataDirError::Databases { paths: folders }, .. } => {
-                ReaderReply::Several { why, folders }
+                DirectoryReply::Several { why, folders }
             }
-            OpenError::DataDir { .. } | OpenError::Archive(_) => ReaderReply::Refused(why),
+            OpenError::DataDir { .. } | OpenError::Archive(_) => DirectoryReply::Refused(why),
         }
     }
 }
@@ -186,29 +186,29 @@ impl Opened {
 
     /// Answers a question. Secrets, passwords, hashes and tokens are masked until they are revealed.
     #[expect(clippy::wildcard_enum_match_arm, reason = "the other answers contain no values")]
-    pub fn answer(&mut self, question: &Question) -> ReaderReply {
+    pub fn answer(&mut self, question: &Question) -> DirectoryReply {
         let mut told = self.unmasked_answer(question);
         if !self.is_revealed {
             match &mut told {
-                ReaderReply::Records(records) => {
+                DirectoryReply::Records(records) => {
                     for (number, row) in (records.first..).zip(&mut records.rows) {
                         self.records.mask(&self.directory, number, row);
                     }
                 }
-                ReaderReply::Record { number, row } => {
+                DirectoryReply::Record { number, row } => {
                     self.records.mask(&self.directory, *number, row);
                 }
-                ReaderReply::Piece { piece, .. } => {
+                DirectoryReply::Piece { piece, .. } => {
                     let path = self.open_file.as_ref().map_or("", |open| &open.file.path);
                     self.directory.mask(path, piece);
                 }
-                ReaderReply::Keys(keys) => keys.store.keys.iter_mut().for_each(mask_key),
-                ReaderReply::Key(key) => mask_key(key),
+                DirectoryReply::Keys(keys) => keys.store.keys.iter_mut().for_each(mask_key),
+                DirectoryReply::Key(key) => mask_key(key),
                 _ => {}
             }
         }
         // The list needs no bytes.
-        if let ReaderReply::Records(records) = &mut told {
+        if let DirectoryReply::Records(records) = &mut told {
             for row in &mut records.rows {
                 (row.piece.bytes, row.piece.fields) = (Vec::new(), Vec::new());
             }
@@ -216,27 +216,27 @@ impl Opened {
         told
     }
 
-    fn unmasked_answer(&mut self, question: &Question) -> ReaderReply {
+    fn unmasked_answer(&mut self, question: &Question) -> DirectoryReply {
         match *question {
             Question::Reveal(is_revealed) => {
                 self.is_revealed = is_revealed;
-                ReaderReply::Done
+                DirectoryReply::Done
             }
-            Question::Records { first, rows } => ReaderReply::Records(self.records(first, rows)),
+            Question::Records { first, rows } => DirectoryReply::Records(self.records(first, rows)),
             Question::Record { number } => {
                 match self.records.row_with_fields(&self.directory, number) {
-                    Some(row) => ReaderReply::Record { number, row: Box::new(row) },
-                    None => ReaderReply::Refused(say!("there is no record {number}")),
+                    Some(row) => DirectoryReply::Record { number, row: Box::new(row) },
+                    None => DirectoryReply::Refused(say!("there is no record {number}")),
                 }
             }
-            Question::Index { index } => ReaderReply::Found(self.records.with_index(index)),
+            Question::Index { index } => DirectoryReply::Found(self.records.with_index(index)),
             Question::At { segment, offset } => {
-                ReaderReply::Found(self.records.in_segment(&self.directory, segment, offset))
+                DirectoryReply::Found(self.records.in_segment(&self.directory, segment, offset))
             }
             Question::Boot => boot(self.directory.files()),
             Question::Backup => {
-                self.directory.backup_files().map_or_else(ReaderReply::Refused, |files| {
-                    ReaderReply::Backup(Backup {
+                self.directory.backup_files().map_or_else(DirectoryReply::Refused, |files| {
+                    DirectoryReply::Backup(Backup {
                         files,
                         minor_version: self.directory.minor_version(),
                     })
@@ -245,25 +245,28 @@ impl Opened {
             Question::Make(_)
             | Question::Verify { .. }
             | Question::Diagram { .. }
-            | Question::Members => ReaderReply::Refused(FOR_SESSION.into()),
-            Question::Nodes { .. } => ReaderReply::Refused(say!("etcd has keys, not nodes")),
+            | Question::Members => DirectoryReply::Refused(FOR_SESSION.into()),
+            Question::Nodes { .. } => DirectoryReply::Refused(say!("etcd has keys, not nodes")),
             Question::Keys { revision, ref prefix, first, rows, past } => {
                 let window = Window { first, rows: rows.min(ROWS_MAX) };
                 self.keys(revision, prefix, window, past)
-                    .map_or_else(ReaderReply::Refused, ReaderReply::Keys)
+                    .map_or_else(DirectoryReply::Refused, DirectoryReply::Keys)
             }
             Question::Key { revision, ref prefix, number } => self
                 .key(revision, prefix, number)
-                .map_or_else(ReaderReply::Refused, |key| ReaderReply::Key(Box::new(key))),
+                .map_or_else(DirectoryReply::Refused, |key| DirectoryReply::Key(Box::new(key))),
             Question::Pieces { ref file, first, rows } => {
                 let window = self.open(file).map(|open| open.window(first, rows));
-                window.map_or_else(|error| ReaderReply::Refused(error.say()), ReaderReply::Pieces)
+                window.map_or_else(
+                    |error| DirectoryReply::Refused(error.say()),
+                    DirectoryReply::Pieces,
+                )
             }
             Question::Piece { ref file, number } => {
                 match self.open(file).map(|open| open.piece(number)) {
-                    Ok(Some(piece)) => ReaderReply::Piece { number, piece: Box::new(piece) },
-                    Ok(None) => ReaderReply::Refused(say!("{file} has no piece {number}")),
-                    Err(error) => ReaderReply::Refused(error.say()),
+                    Ok(Some(piece)) => DirectoryReply::Piece { number, piece: Box::new(piece) },
+                    Ok(None) => DirectoryReply::Refused(say!("{file} has no piece {number}")),
+                    Err(error) => DirectoryReply::Refused(error.say()),
                 }
             }
         }

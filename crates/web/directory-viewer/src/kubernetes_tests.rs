@@ -1,4 +1,4 @@
-//! Tests what the reader adds for Kubernetes clusters: masked Secrets, several members, and edited exports. Files from
+//! Tests what the directory viewer adds for Kubernetes clusters: masked Secrets, several members, and edited exports. Files from
 //! real servers are reference data.
 
 use files::DataFile;
@@ -10,8 +10,8 @@ use sim::world::World;
 use super::directory::Directory;
 use super::rewrite_tests::{lines, reopened};
 use super::session::Session;
+use web_protocol::directory::{DirectoryReply, ExportOptions, Link, Past, Question, Rewrite};
 use web_protocol::element::{Element, LINK};
-use web_protocol::reader::{ExportOptions, Link, Past, Question, ReaderReply, Rewrite};
 
 /// Puts a Secret whose object is [`PASSWORD`] at `/registry/secrets/a/b`.
 const SCENARIO: &str = "cluster etcd nodes=1 seed=7
@@ -25,7 +25,7 @@ fn reference_files(name: &str) -> Option<Vec<DataFile>> {
     Some(archive::read(name, &std::fs::read(path).unwrap()).unwrap())
 }
 
-fn ask(session: &mut Session, question: &Question) -> ReaderReply {
+fn ask(session: &mut Session, question: &Question) -> DirectoryReply {
     session.answer(question, &mut |_| Ok(0))
 }
 
@@ -83,7 +83,7 @@ fn damaged(
 
 /// Returns the text of the verdict, its diagram and its findings.
 fn overview(session: &mut Session) -> String {
-    let ReaderReply::Verified(it) = ask(session, &Question::Verify { release: String::new() })
+    let DirectoryReply::Verified(it) = ask(session, &Question::Verify { release: String::new() })
     else {
         panic!("no verdict")
     };
@@ -194,8 +194,8 @@ fn masking_covers_passwords_and_hashes_in_the_overview() {
 
 /// Returns, for each kind of answer, whether it has a part of the password: verdict, records, bytes of records, keys, pages.
 fn leaks(session: &mut Session) -> [bool; 5] {
-    let has_part = |told: ReaderReply| {
-        let drawn: String = if let ReaderReply::Verified(it) = &told {
+    let has_part = |told: DirectoryReply| {
+        let drawn: String = if let DirectoryReply::Verified(it) = &told {
             it.picture.iter().map(words).collect()
         } else {
             String::new()
@@ -268,7 +268,7 @@ fn members_that_differ_are_named_and_the_best_is_offered() {
     let Some(files) = reference_files("members-differ.tar.gz") else { return };
     let mut session = Session::default();
     session.open("cluster", files).expect_err("there are three");
-    let ReaderReply::Diagram(cells) = ask(&mut session, &Question::Members) else {
+    let DirectoryReply::Diagram(cells) = ask(&mut session, &Question::Members) else {
         panic!("no comparison")
     };
     let text: Vec<String> = cells.iter().map(words).collect();
@@ -312,7 +312,7 @@ fn an_export_leaves_out_keys_and_prefixes_and_rejects_lines_that_match_nothing()
         }))
     };
     for (without, left) in [("\n /registry/* \r\n", "other"), ("other", "/registry/secrets/a/b")] {
-        let ReaderReply::Keys(keys) = reopened(&export(without, 0).unwrap()).answer(&keys(""))
+        let DirectoryReply::Keys(keys) = reopened(&export(without, 0).unwrap()).answer(&keys(""))
         else {
             panic!("no keys")
         };

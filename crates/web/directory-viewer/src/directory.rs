@@ -13,7 +13,7 @@ use super::dropped::{self, Dropped};
 use super::opened::{OpenError, Opened};
 use super::rewrite::Rewritten;
 use super::zookeeper::Zookeeper;
-use web_protocol::reader::{Description, Question, ReaderReply, Rewrite};
+use web_protocol::directory::{Description, DirectoryReply, Question, Rewrite};
 
 /// Dispatches queries to the engine that wrote the directory.
 #[derive(Debug)]
@@ -150,7 +150,7 @@ impl Directory {
     }
 
     /// Answers a question about the contents. [`Session`](super::session::Session) handles verdicts and new files.
-    pub fn answer(&mut self, question: &Question) -> ReaderReply {
+    pub fn answer(&mut self, question: &Question) -> DirectoryReply {
         match self {
             Directory::Etcd(opened) => opened.answer(question),
             Directory::Zookeeper(opened) => opened.answer(question),

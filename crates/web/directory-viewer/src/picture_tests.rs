@@ -13,7 +13,7 @@ use sim_tools::viewer::Viewer;
 use sim_tools::viewer::etcd::history_view;
 
 use super::directory::Directory;
-use web_protocol::reader::{Keys, Past, Question, ROWS_MAX, ReaderReply, Records};
+use web_protocol::directory::{DirectoryReply, Keys, Past, Question, ROWS_MAX, Records};
 
 const SCENARIO: &str = "cluster etcd nodes=1 seed=7 segment=16KB snapshot-count=60 catch-up=10
 1s put a 1
@@ -51,7 +51,9 @@ fn etcd(server: ServerView) -> EtcdView {
 
 fn keys(directory: &mut Directory, past: Past) -> Keys {
     let asked = Question::Keys { revision: 0, prefix: String::new(), first: 0, rows: 100, past };
-    let ReaderReply::Keys(keys) = directory.answer(&asked) else { panic!("keys were asked for") };
+    let DirectoryReply::Keys(keys) = directory.answer(&asked) else {
+        panic!("keys were asked for")
+    };
     keys
 }
 
@@ -83,7 +85,7 @@ fn keys_of_an_older_revision_have_no_picture() {
         rows: 9,
         past: Past::default(),
     };
-    let ReaderReply::Keys(keys) = opened(&world()).answer(&asked) else { panic!("keys") };
+    let DirectoryReply::Keys(keys) = opened(&world()).answer(&asked) else { panic!("keys") };
     assert_eq!((keys.store.revision, keys.store.history), (4, None));
 }
 
@@ -99,7 +101,7 @@ fn record(world: &World, segment: u64, offset: u64) -> OpenedRecord {
 }
 
 fn records(directory: &mut Directory, first: u64) -> Records {
-    let ReaderReply::Records(records) = directory.answer(&Question::Records { first, rows: 5 })
+    let DirectoryReply::Records(records) = directory.answer(&Question::Records { first, rows: 5 })
     else {
         panic!("records were asked for")
     };
@@ -123,7 +125,7 @@ fn the_log_is_drawn_as_that_of_the_server_and_a_byte_leads_to_its_record() {
     assert_eq!(found.files, newest);
     let (segment, offset) = (found.files[1].seq, found.files[1].starts[1]);
     let asked = Question::At { segment, offset: offset + 3 };
-    let ReaderReply::Found(Some(number)) = directory.answer(&asked) else { panic!("a record") };
+    let DirectoryReply::Found(Some(number)) = directory.answer(&asked) else { panic!("a record") };
     let (row, own) =
         (&records(&mut directory, number).rows[0], record(&world, segment, offset).row);
     assert_eq!((row.segment, row.piece.offset, row.chain), (segment, offset, own.chain));
@@ -136,7 +138,7 @@ fn the_pages_of_a_database_are_drawn_as_those_of_the_server_and_lead_to_their_by
         panic!("it is of etcd")
     };
     let asked = Question::Pieces { file: "member/snap/db".into(), first: 0, rows: ROWS_MAX };
-    let ReaderReply::Pieces(pages) = opened(&world).answer(&asked) else { panic!("its pages") };
+    let DirectoryReply::Pieces(pages) = opened(&world).answer(&asked) else { panic!("its pages") };
     let (map, own) = (pages.map.expect("a database is drawn"), state.tree.expect("it has one"));
     assert!(own.file.pages > 4, "{own:?}");
     let outline = |tree: &sim::view::PageTree| {

@@ -17,7 +17,7 @@ use sim::scenario::{NODES_MAX, Node};
 
 use super::ensemble::{self, Ensemble};
 use web_protocol::Booted;
-use web_protocol::reader::{Bootable, ReaderReply};
+use web_protocol::directory::{Bootable, DirectoryReply};
 use web_store::{Address, Backlog, Changes, Head, Page, Source, file};
 
 /// Lengths that simulated servers accept.
@@ -27,7 +27,7 @@ const RESTORED: Text = text!("The snapshot was restored as by `etcdctl snapshot 
 const ALONE: Text = text!(
     "This server boots from your files, alone, with the defaults of ZooKeeper 3.8. The clients of its sessions are not here, so these expire, and their ephemeral nodes go. To share this run, save it as a file."
 );
-/// The simulated ZooKeeper's data directory. It is duplicated here because the reader is built without that engine.
+/// The simulated ZooKeeper's data directory. It is duplicated here because the directory viewer is built without that engine.
 const ZOOKEEPER_DIR: &str = "/var/lib/zookeeper/version-2";
 
 /// A directory and what is known of its member.
@@ -39,7 +39,7 @@ struct Member {
 }
 
 /// Builds a session whose disks are the data directories, or the snapshot, among these files.
-pub fn boot(files: &[DataFile]) -> ReaderReply {
+pub fn boot(files: &[DataFile]) -> DirectoryReply {
     let is_etcd =
         matches!(DataDir::from_files(files.to_vec()), Ok(_) | Err(DataDirError::Several { .. }));
     let session = match zookeeper_datadir::DataDir::from_files(files.to_vec()) {
@@ -48,16 +48,17 @@ pub fn boot(files: &[DataFile]) -> ReaderReply {
         }
         _ => bootable(files),
     };
-    session.map_or_else(ReaderReply::Refused, |session| ReaderReply::Bootable(Box::new(session)))
+    session
+        .map_or_else(DirectoryReply::Refused, |session| DirectoryReply::Bootable(Box::new(session)))
 }
 
 /// Builds a session from a ZooKeeper directory. Snapshots and logs are merged into one folder.
-pub fn boot_zookeeper(directory: &zookeeper_datadir::DataDir) -> ReaderReply {
+pub fn boot_zookeeper(directory: &zookeeper_datadir::DataDir) -> DirectoryReply {
     let said = Booted { said: ALONE.into(), is_short: false };
     let file = disk_with(&ensemble::database(directory), ZOOKEEPER_DIR, DISK_BYTES)
         .and_then(|disk| session("cluster zookeeper nodes=1 seed=1", vec![disk]));
-    file.map_or_else(ReaderReply::Refused, |file| {
-        ReaderReply::Bootable(Box::new(Bootable { file, said }))
+    file.map_or_else(DirectoryReply::Refused, |file| {
+        DirectoryReply::Bootable(Box::new(Bootable { file, said }))
     })
 }
 

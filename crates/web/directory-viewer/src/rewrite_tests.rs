@@ -9,7 +9,7 @@ use phrase::Phrase;
 use super::directory::Directory;
 use super::dropped::Dropped;
 use super::rewrite::Rewritten;
-use web_protocol::reader::{ExportOptions, Past, Question, ReaderReply, Rewrite};
+use web_protocol::directory::{DirectoryReply, ExportOptions, Past, Question, Rewrite};
 
 fn open(name: &str, bytes: Vec<u8>) -> Directory {
     Directory::open(name, vec![Dropped::new(name, bytes)], "").expect(name)
@@ -40,7 +40,7 @@ fn pairs(directory: &mut Directory) -> Vec<(String, Option<String>)> {
         past: Past::default(),
     };
     match directory.answer(&asked) {
-        ReaderReply::Keys(keys) => {
+        DirectoryReply::Keys(keys) => {
             keys.store.keys.iter().map(|key| (key.key.clone(), key.value.clone())).collect()
         }
         other => panic!("{other:?}"),

@@ -1,4 +1,4 @@
-//! Tests the reader's queries on directories written by simulated servers.
+//! Tests the directory viewer's queries on directories written by simulated servers.
 #![expect(clippy::wildcard_enum_match_arm, reason = "a test says which answer it wants")]
 
 use etcd_datadir::{DataDir, ExportAs};
@@ -11,7 +11,9 @@ use sim::world::World;
 use super::directory::Directory;
 use super::dropped::Dropped;
 use super::opened::{OpenError, Opened};
-use web_protocol::reader::{Keys, PIECE_BYTES, Past, Question, ROWS_MAX, ReaderReply, Server};
+use web_protocol::directory::{
+    DirectoryReply, Keys, PIECE_BYTES, Past, Question, ROWS_MAX, Server,
+};
 
 const SCENARIO: &str = "cluster etcd nodes=1 seed=7
 1s put a 1
@@ -87,8 +89,8 @@ fn keys_with(opened: &mut Opened, revision: i64, prefix: &str) -> Result<Keys, P
         rows: 100,
         past: Past::default(),
     }) {
-        ReaderReply::Keys(keys) => Ok(keys),
-        ReaderReply::Refused(why) => Err(why),
+        DirectoryReply::Keys(keys) => Ok(keys),
+        DirectoryReply::Refused(why) => Err(why),
         _ => panic!("an answer to another question"),
     }
 }
@@ -139,10 +141,10 @@ fn a_key_that_is_opened_shows_its_whole_values_and_its_lease() {
     let cut = some.store.keys[0].value.clone().unwrap_or_default();
     assert!(cut.ends_with("… (1000 bytes)"), "{cut}");
     let ask = |number| Question::Key { revision: 0, prefix: "config/".into(), number };
-    let ReaderReply::Key(key) = opened.answer(&ask(0)) else { panic!("it is there") };
+    let DirectoryReply::Key(key) = opened.answer(&ask(0)) else { panic!("it is there") };
     assert_eq!(key.value.as_ref().map(String::len), Some(1_000), "all of it");
     assert_eq!((key.lease, key.earlier.len()), (0x2f, 1), "and what it was");
-    assert!(matches!(opened.answer(&ask(9)), ReaderReply::Refused(_)), "there are two");
+    assert!(matches!(opened.answer(&ask(9)), DirectoryReply::Refused(_)), "there are two");
 }
 
 #[test]
@@ -173,31 +175,33 @@ fn a_verdict_is_that_of_the_release_that_is_asked_for() {
 #[test]
 fn records_come_in_windows_and_with_bytes_one_at_a_time() {
     let mut opened = opened();
-    let ReaderReply::Records(all) = opened.answer(&Question::Records { first: 0, rows: u32::MAX })
+    let DirectoryReply::Records(all) =
+        opened.answer(&Question::Records { first: 0, rows: u32::MAX })
     else {
         panic!("records")
     };
     assert!(all.rows.len() <= ROWS_MAX as usize, "never everything");
     assert!(all.rows.iter().all(|row| row.piece.bytes.is_empty() && row.crc_ok), "{:?}", all.rows);
     assert_eq!(all.rows[0].piece.kind, "crc");
-    let ReaderReply::Records(two) = opened.answer(&Question::Records { first: 2, rows: 2 }) else {
+    let DirectoryReply::Records(two) = opened.answer(&Question::Records { first: 2, rows: 2 })
+    else {
         panic!("records")
     };
     assert_eq!((two.first, &two.rows[..], two.total), (2, &all.rows[2..4], all.total));
-    let ReaderReply::Found(Some(number)) = opened.answer(&Question::Index { index: 3 }) else {
+    let DirectoryReply::Found(Some(number)) = opened.answer(&Question::Index { index: 3 }) else {
         panic!("entry 3 is there")
     };
-    let ReaderReply::Record { row, .. } = opened.answer(&Question::Record { number }) else {
+    let DirectoryReply::Record { row, .. } = opened.answer(&Question::Record { number }) else {
         panic!("it is there")
     };
     assert_eq!((row.piece.kind.as_str(), row.index), ("entry", Some(3)));
     assert_eq!(row.piece.bytes.len() as u64, row.piece.length);
     assert!(row.piece.fields.iter().any(|field| field.name == "data.index"), "{row:?}");
     let beyond = opened.answer(&Question::Record { number: all.total });
-    assert!(matches!(beyond, ReaderReply::Refused(_)), "{beyond:?}");
+    assert!(matches!(beyond, DirectoryReply::Refused(_)), "{beyond:?}");
     let beyond = opened.answer(&Question::Records { first: u64::MAX, rows: 5 });
     assert!(
-        matches!(beyond, ReaderReply::Records(records) if records.rows.is_empty()),
+        matches!(beyond, DirectoryReply::Records(records) if records.rows.is_empty()),
         "an empty window"
     );
 }
@@ -213,7 +217,7 @@ fn damage_names_the_record_that_it_lies_in() {
     let damage =
         found.damage.iter().find(|damage| damage.record.is_some()).expect("it is in the log");
     let number = damage.record.expect("as asked");
-    let ReaderReply::Record { row, .. } = opened.answer(&Question::Record { number }) else {
+    let DirectoryReply::Record { row, .. } = opened.answer(&Question::Record { number }) else {
         panic!("it can be looked at")
     };
     assert!(!row.crc_ok, "{row:?}");
@@ -242,10 +246,10 @@ fn where_the_log_is_damaged_the_keys_are_those_of_the_database() {
 fn records_behind_a_zeroed_length_are_listed() {
     let (mut files, mut whole) = (written(), opened());
     let total = whole.description().records;
-    let ReaderReply::Found(Some(number)) = whole.answer(&Question::Index { index: 3 }) else {
+    let DirectoryReply::Found(Some(number)) = whole.answer(&Question::Index { index: 3 }) else {
         panic!("entry 3 is there")
     };
-    let ReaderReply::Record { row, .. } = whole.answer(&Question::Record { number }) else {
+    let DirectoryReply::Record { row, .. } = whole.answer(&Question::Record { number }) else {
         panic!("it is there")
     };
     let at = usize::try_from(row.piece.offset).expect("it is small");
@@ -253,7 +257,7 @@ fn records_behind_a_zeroed_length_are_listed() {
     wal.bytes[at..at + 8].fill(0);
     let mut opened = open("n1.etcd", files).expect("damage is shown, not refused");
     assert_eq!(opened.description().records, total, "what is no record has a row too");
-    let ReaderReply::Records(all) = opened.answer(&Question::Records { first: number, rows: 9 })
+    let DirectoryReply::Records(all) = opened.answer(&Question::Records { first: number, rows: 9 })
     else {
         panic!("records")
     };
@@ -273,7 +277,7 @@ fn a_folder_with_one_segment_is_a_log() {
 fn several_archives_are_a_choice() {
     let archive = |name: &str| Written { path: name.to_owned(), bytes: archive(&written()) };
     let both = vec![archive("n1.tar.gz"), archive("n2.tar.gz")];
-    let ReaderReply::Several { folders, .. } = open("2 files", both).expect_err("two").told()
+    let DirectoryReply::Several { folders, .. } = open("2 files", both).expect_err("two").told()
     else {
         panic!("a choice is offered")
     };
@@ -289,7 +293,7 @@ fn a_damaged_page_is_marked_and_what_it_led_to_is_not_called_free() {
     db.bytes[flags..flags + 2].fill(0xff);
     let mut opened = open("n1.etcd", files).expect("damage is shown, not refused");
     let asked = Question::Pieces { file: "member/snap/db".into(), first: 0, rows: ROWS_MAX };
-    let ReaderReply::Pieces(pages) = opened.answer(&asked) else { panic!("its pages") };
+    let DirectoryReply::Pieces(pages) = opened.answer(&asked) else { panic!("its pages") };
     let damaged = pages.rows.iter().find(|row| row.offset == root * 4096).expect("a page");
     assert_eq!((&*damaged.kind, damaged.damage.is_some()), ("damaged", true), "{damaged:?}");
     assert!(pages.rows.iter().all(|page| page.kind != "free"), "{:?}", pages.rows);
@@ -342,14 +346,14 @@ fn every_piece_of_a_database_and_of_a_snapshot_is_shown_with_its_fields() {
     assert_eq!(files.len(), 2, "and the snapshot: {files:?}");
     for file in files {
         let asked = Question::Pieces { file: file.clone(), first: 0, rows: ROWS_MAX };
-        let ReaderReply::Pieces(pieces) = opened.answer(&asked) else { panic!("{file}") };
+        let DirectoryReply::Pieces(pieces) = opened.answer(&asked) else { panic!("{file}") };
         assert_eq!(pieces.rows.len() as u64, pieces.total, "{file}: all of them");
         let mut end = 0;
         for (number, row) in (0..).zip(&pieces.rows) {
             assert_eq!((row.offset, row.bytes.len()), (end, 0), "{file}: one after the other");
             end += row.length;
             let whole = opened.answer(&Question::Piece { file: file.clone(), number });
-            let ReaderReply::Piece { piece, .. } = whole else { panic!("{file} {number}") };
+            let DirectoryReply::Piece { piece, .. } = whole else { panic!("{file} {number}") };
             assert_eq!(piece.bytes.len() as u64, row.length.min(PIECE_BYTES.into()), "{file}");
             assert!(!piece.fields.is_empty(), "{file} {number}");
             assert!(
@@ -358,10 +362,10 @@ fn every_piece_of_a_database_and_of_a_snapshot_is_shown_with_its_fields() {
             );
         }
         let beyond = Question::Piece { file: file.clone(), number: pieces.total };
-        assert!(matches!(opened.answer(&beyond), ReaderReply::Refused(_)), "{file} has no more");
+        assert!(matches!(opened.answer(&beyond), DirectoryReply::Refused(_)), "{file} has no more");
     }
     let log = Question::Pieces { file: "member/wal/0.tmp".into(), first: 0, rows: 9 };
-    assert!(matches!(opened.answer(&log), ReaderReply::Refused(_)), "it is no such file");
+    assert!(matches!(opened.answer(&log), DirectoryReply::Refused(_)), "it is no such file");
 }
 
 #[test]
@@ -389,7 +393,8 @@ fn of_several_directories_one_can_be_chosen() {
         });
         open_dropped("cluster", members.collect(), folder)
     };
-    let ReaderReply::Several { folders, .. } = open("").expect_err("there are two").told() else {
+    let DirectoryReply::Several { folders, .. } = open("").expect_err("there are two").told()
+    else {
         panic!("a choice is offered")
     };
     assert_eq!(folders, ["n1.etcd/", "n2.etcd/"]);
@@ -400,7 +405,7 @@ fn of_several_directories_one_can_be_chosen() {
 const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../tests/e2e/fixtures");
 
 /// Generates the end-to-end test fixtures: an intact directory, and a directory with a flipped bit in its log. Run
-/// `cargo test -p quorarium-web-reader --lib fixtures -- --ignored` to regenerate them.
+/// `cargo test -p quorarium-web-directory-viewer --lib fixtures -- --ignored` to regenerate them.
 #[test]
 #[ignore = "writes files into the repository"]
 fn the_fixtures_of_the_page_are_written() {
@@ -486,14 +491,14 @@ fn a_directory_of_zookeeper_shows_its_nodes_after_any_transaction() {
     assert_eq!((description.server, description.records), (Server::Zookeeper, Some(2)));
     for (at, data) in [(0, "\"hello world\""), (1, "\"hello\"")] {
         let below = "/greeting".to_owned();
-        let ReaderReply::Nodes(nodes) =
+        let DirectoryReply::Nodes(nodes) =
             opened.answer(&Question::Nodes { at, below, first: 0, rows: 9 })
         else {
             panic!("nodes were asked for")
         };
         assert_eq!((nodes.total, &*nodes.rows[0].data), (1, data), "{nodes:?}");
     }
-    let ReaderReply::Record { row, .. } = opened.answer(&Question::Record { number: 1 }) else {
+    let DirectoryReply::Record { row, .. } = opened.answer(&Question::Record { number: 1 }) else {
         panic!("there are two records")
     };
     assert_eq!((row.piece.kind.as_str(), row.index), ("setData", Some(2)));

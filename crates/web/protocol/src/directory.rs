@@ -1,9 +1,9 @@
-//! The messages between the UI and the reader.
+//! The messages between the UI and the directory viewer.
 //!
-//! The UI first sends the array `["open", name, [[path, file], …], folder]`. The reader reads the `File`s on demand.
+//! The UI first sends the array `["open", name, [[path, file], …], folder]`. The directory viewer reads the `File`s on demand.
 //! The UI then sends each [`Question`] as a postcard-encoded `Uint8Array`.
 //!
-//! The reader answers every message in order with one [`ReaderReply`], postcard-encoded in a transferred `ArrayBuffer`. The
+//! The directory viewer answers every message in order with one [`DirectoryReply`], postcard-encoded in a transferred `ArrayBuffer`. The
 //! answer to `open` is an array of that buffer and the inspection report, a plain object equal to the output of
 //! `quorarium inspect --json` with 64-bit integers as `BigInt`. A repaired or exported `File` is attached in the same
 //! way. The string [`KUBERNETES`] may precede the answer to `open`.
@@ -100,7 +100,7 @@ pub enum Question {
         /// The finding's index in the damage list.
         finding: usize,
     },
-    /// Compares the members, if the files contain several etcd directories. The answer is [`ReaderReply::Diagram`], which is empty
+    /// Compares the members, if the files contain several etcd directories. The answer is [`DirectoryReply::Diagram`], which is empty
     /// for other files.
     Members,
     /// Whether later answers contain Kubernetes Secrets, passwords, hashes and tokens. At first they do not.
@@ -150,9 +150,9 @@ pub struct ExportOptions {
     pub without: String,
 }
 
-/// A reply from the reader.
+/// A reply from the directory viewer.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub enum ReaderReply {
+pub enum DirectoryReply {
     /// The directory is open.
     Opened(Box<Description>),
     /// The files contain several directories.
@@ -325,7 +325,7 @@ pub struct Diagnosis {
     pub command: Option<String>,
 }
 
-/// What a button of the reader shows.
+/// What a button of the directory viewer shows.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Link {
     /// The log record with this number, in the Records tab.

@@ -1,4 +1,4 @@
-//! The reader's browser glue, which receives messages and posts replies.
+//! The directory viewer's browser glue, which receives messages and posts replies.
 
 use std::cell::RefCell;
 use std::io::{self, Write};
@@ -17,10 +17,10 @@ use super::file::BrowserFile;
 use super::opened::OpenError;
 use super::rewrite::Rewritten;
 use super::session::Session;
-use web_protocol::reader::{KUBERNETES, Question, ReaderReply};
+use web_protocol::directory::{DirectoryReply, KUBERNETES, Question};
 use web_protocol::unpack;
 
-/// Starts the reader.
+/// Starts the directory viewer.
 pub fn start() {
     console_error_panic_hook::set_once();
     let Ok(scope) = js_sys::global().dyn_into::<DedicatedWorkerGlobalScope>() else { return };
@@ -90,7 +90,7 @@ fn hear(scope: &DedicatedWorkerGlobalScope, opened: &mut Session, data: &JsValue
         post(scope, &told, Some(&inspection));
         return;
     }
-    let question: Question = unpack(data).expect("page and reader are of one build");
+    let question: Question = unpack(data).expect("page and viewer are of one build");
     let mut file = None;
     let told = opened.answer(&question, &mut |made| {
         let (bytes, written) = written(made)?;
@@ -105,7 +105,7 @@ fn open(
     scope: &DedicatedWorkerGlobalScope,
     opened: &mut Session,
     message: &Array,
-) -> (ReaderReply, JsValue) {
+) -> (DirectoryReply, JsValue) {
     let name = message.get(1).as_string().unwrap_or_default();
     let on_kubernetes = || _ = scope.post_message(&KUBERNETES.into());
     let read = files_in(message).map_err(OpenError::from);
@@ -116,7 +116,7 @@ fn open(
                 Directory::Etcd(opened) => plain_object(opened.inspection()),
                 Directory::Zookeeper(opened) => plain_object(opened.inspection()),
             };
-            (ReaderReply::Opened(Box::new(found.description())), inspection)
+            (DirectoryReply::Opened(Box::new(found.description())), inspection)
         }
         Err(error) => (error.told(), JsValue::NULL),
     }
@@ -137,7 +137,7 @@ fn dropped(pair: &Array) -> Dropped {
 }
 
 /// Posts an answer, with any attachment that cannot be encoded as bytes.
-fn post(scope: &DedicatedWorkerGlobalScope, told: &ReaderReply, beside: Option<&JsValue>) {
+fn post(scope: &DedicatedWorkerGlobalScope, told: &DirectoryReply, beside: Option<&JsValue>) {
     let bytes = postcard::to_vec(told).expect("plain data");
     let buffer = Uint8Array::from(&bytes[..]).buffer();
     let transferred = Array::of1(&buffer);

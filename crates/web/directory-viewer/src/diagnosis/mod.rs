@@ -14,8 +14,8 @@ use phrase::{Phrase, say};
 
 pub(super) use self::flip::Flip;
 use super::directory::Directory;
+use web_protocol::directory::{Diagnosis, DirectoryReply, Link, Past, Question};
 use web_protocol::element::Element;
-use web_protocol::reader::{Diagnosis, Link, Past, Question, ReaderReply};
 
 /// The facts about a repair that the verdict on its copy needs.
 #[derive(Debug)]
@@ -313,8 +313,11 @@ fn serves(copy: &mut Directory, findings: &Findings) -> Option<Phrase> {
     let served = findings.served.as_ref()?;
     let (prefix, past) = (String::new(), Past::default());
     let told = copy.answer(&Question::Keys { revision: 0, prefix, first: 0, rows: 0, past });
-    let keys =
-        if let ReaderReply::Keys(keys) = told { keys.store.total - keys.store.deleted } else { 0 };
+    let keys = if let DirectoryReply::Keys(keys) = told {
+        keys.store.total - keys.store.deleted
+    } else {
+        0
+    };
     // A cluster member's phrase goes on about its quorum, so nothing can follow it.
     Some(if keys > 1 && !served.contains(',') {
         say!("The repaired copy serves {served} with {keys} keys.")

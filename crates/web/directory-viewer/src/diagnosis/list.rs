@@ -4,8 +4,8 @@ use files::report::{Finding, Findings, RemedyKind, Verdict};
 use phrase::{Phrase, say};
 
 use super::{cell, element, linked, section};
+use web_protocol::directory::Link;
 use web_protocol::element::Element;
-use web_protocol::reader::Link;
 
 /// Returns `None` if there is nothing to list.
 pub(super) fn findings(found: &Findings) -> Option<Element> {

@@ -8,8 +8,8 @@ use files::report::Verdict;
 use phrase::{Phrase, Say as _, say};
 
 use super::diagnosis::{cell, element};
+use web_protocol::directory::Link;
 use web_protocol::element::Element;
-use web_protocol::reader::Link;
 
 /// Each pair of members is compared, so the time grows quadratically.
 const MEMBERS_MAX: usize = 16;

@@ -10,8 +10,8 @@ use super::directory::Directory;
 use super::dropped::Dropped;
 use super::sample_tests::sample;
 use super::session::Session;
+use web_protocol::directory::{Diagnosis, DirectoryReply, Past, Question, Rewrite};
 use web_protocol::element::Element;
-use web_protocol::reader::{Diagnosis, Past, Question, ReaderReply, Rewrite};
 
 fn session(files: &[DataFile]) -> Session {
     let mut session = Session::default();
@@ -19,20 +19,20 @@ fn session(files: &[DataFile]) -> Session {
     session
 }
 
-fn ask(session: &mut Session, question: &Question) -> ReaderReply {
+fn ask(session: &mut Session, question: &Question) -> DirectoryReply {
     session.answer(question, &mut |_| Ok(0))
 }
 
 fn diagnosis(session: &mut Session) -> Diagnosis {
     let told = ask(session, &Question::Verify { release: String::new() });
-    let ReaderReply::Verified(diagnosis) = told else { panic!("{told:?}") };
+    let DirectoryReply::Verified(diagnosis) = told else { panic!("{told:?}") };
     *diagnosis
 }
 
 /// Returns the verdict on the copy, and whether the repair lists a loss; `None` if it is refused.
 fn repair(session: &mut Session) -> Option<(Diagnosis, bool)> {
     let told = ask(session, &Question::Make(Rewrite::Repair { release: String::new() }));
-    let ReaderReply::Written(written, repaired) = told else { return None };
+    let DirectoryReply::Written(written, repaired) = told else { return None };
     let has_losses = written.notes.iter().any(|note| note.kind == NoteKind::NotKept);
     Some((repaired.expect("the copy is open").diagnosis, has_losses))
 }
@@ -196,7 +196,8 @@ fn a_second_flipped_bit_is_counted_and_has_a_picture_of_its_own() {
     let found = diagnosis(&mut session);
     assert!(found.headline.contains("`jello` (1 of 2 findings),"), "{}", found.headline);
     assert!(!found.explanation.contains("loses nothing"), "{}", found.explanation);
-    let ReaderReply::Diagram(second) = ask(&mut session, &Question::Diagram { finding: 1 }) else {
+    let DirectoryReply::Diagram(second) = ask(&mut session, &Question::Diagram { finding: 1 })
+    else {
         panic!("there are two findings")
     };
     assert_eq!(texts(&second, "tile hit"), ["Entry 8 config/colour = clue"]);
@@ -358,6 +359,6 @@ fn the_row_of_a_revision_bump_is_not_listed_as_a_key() {
         rows: 0,
         past: Past::default(),
     };
-    let ReaderReply::Keys(keys) = ask(&mut session(&files), &all) else { panic!("no keys") };
+    let DirectoryReply::Keys(keys) = ask(&mut session(&files), &all) else { panic!("no keys") };
     assert_eq!(keys.store.total, 12);
 }

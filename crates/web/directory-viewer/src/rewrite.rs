@@ -14,7 +14,7 @@ use zookeeper::Zxid;
 
 use super::opened::beginning_with;
 use super::scratch::{BYTES_MAX, Scratch};
-use web_protocol::reader::{ExportOptions, ROWS_MAX};
+use web_protocol::directory::{ExportOptions, ROWS_MAX};
 
 /// The result of a repair or an export, before it is written.
 #[derive(Debug)]
