@@ -73,7 +73,15 @@ fn only_programs_and_the_directory_viewer_depend_on_the_tools() {
         let path = path.as_str().map(Path::new);
         path.is_some_and(|path| folders.iter().any(|folder| path.starts_with(crates.join(folder))))
     };
-    let above = ["tools", "cli", "dev", "web/app", "web/decoder", "web/directory-viewer"];
+    let above = [
+        "tools",
+        "cli",
+        "dev",
+        "web/app",
+        "web/directory-app",
+        "web/decoder",
+        "web/directory-viewer",
+    ];
     let (may, may_not): (Vec<&Value>, Vec<&Value>) =
         packages.iter().partition(|package| is_in(&package["manifest_path"], &above));
     let uses_tools = |package: &&Value| normal(package).any(|it| is_in(&it["path"], &["tools"]));

@@ -12,7 +12,7 @@ use std::{env, fs};
 use crate::{Failure, site, tools};
 
 /// These read data directories. The crates `etcd` and `zookeeper` do not depend on them.
-const COLD_IN_BROWSER: [&str; 2] = ["etcd_datadir", "zookeeper_datadir"];
+const COLD_IN_BROWSER: [&str; 4] = ["archive", "etcd_fields", "etcd_datadir", "zookeeper_datadir"];
 
 /// This program's path, read for the first command. Once another command has rebuilt xtask, Linux reports a deleted file.
 static XTASK: LazyLock<Option<PathBuf>> = LazyLock::new(|| env::current_exe().ok());

@@ -7,9 +7,10 @@ use crate::{site, tools};
 
 /// Packages that need not reuse the workspace build. The raft crate is also tested without `bugs`, xtask is built
 /// first, and the others have no tests.
-const BUILT_APART: [&str; 6] = [
+const BUILT_APART: [&str; 7] = [
     "quorarium-raft",
     "xtask",
+    "gloo",
     "quorarium-phrase-macros",
     "quorarium-reference",
     "quorarium-reference-macros",
@@ -51,16 +52,49 @@ fn each_native_build_has_the_features_of_the_workspace() {
 }
 
 #[test]
-fn the_wasm_tests_have_the_features_of_the_web_app() {
+fn every_wasm_build_has_the_features_of_the_first() {
     let of = |package, edges| ["--target", site::TARGET, "--package", package, edges];
     let tests = crates(&of("quorarium-wasm-tests", "--edges=normal,build,dev"));
-    assert_reused(&of("quorarium-app", "--edges=normal,build"), &tests);
+    let whole_site = crates(&of("quorarium-directory-app", "--edges=normal,build"));
+    for later in [tests, whole_site] {
+        assert_reused(&of("quorarium-app", "--edges=normal,build"), &later);
+    }
 }
 
 #[test]
-fn the_cli_does_not_depend_on_the_web_framework() {
-    let cli = crates(&["--package", "quorarium", "--edges=normal,build"]);
-    let has = |name: &str| cli.iter().any(|line| line.starts_with(&format!("{name} ")));
-    assert!(has("quorarium-phrase"), "{cli:?}");
-    assert!(!has("yew") && !has("web-sys"), "{cli:?}");
+fn builds_omit_the_costly_crates_that_they_do_not_need() {
+    let in_browser = |package| ["--target", site::TARGET, "--package", package, "--edges=normal"];
+    for (selection, omitted) in [
+        (&["--workspace"][..], &["yew", "web-sys", "js-sys", "walrus"][..]),
+        (&in_browser("quorarium-web-page"), &["zip", "tar", "gloo-worker"]),
+        (&in_browser("quorarium-app"), &["quorarium-kubernetes", "rand_chacha"]),
+    ] {
+        let built = crates(selection);
+        let has = |name: &&str| built.iter().any(|line| line.starts_with(&format!("{name} ")));
+        assert!(has(&"quorarium-phrase"), "{selection:?} builds {built:?}");
+        assert_eq!(omitted.iter().copied().find(has), None, "{selection:?}");
+    }
+}
+
+#[test]
+fn every_crate_with_debug_assertions_runs_them() {
+    let read = |path: &str| std::fs::read_to_string(tools::workspace_root().join(path)).unwrap();
+    let mut git = Command::new("git");
+    git.current_dir(tools::workspace_root()).args([
+        "grep",
+        "-l",
+        "debug_assert",
+        "--",
+        "crates/*.rs",
+    ]);
+    let files = String::from_utf8(git.output().unwrap().stdout).unwrap();
+    assert!(!files.is_empty());
+    let profiles = read("Cargo.toml");
+    for file in files.lines() {
+        let folder = file.split("/src/").next().unwrap().split("/tests/").next().unwrap();
+        let manifest = read(&format!("{folder}/Cargo.toml"));
+        let row = format!("{} = ", manifest.split('"').nth(1).unwrap());
+        let is_on = |line: &str| line.starts_with(&row) && line.contains("debug-assertions = true");
+        assert!(profiles.lines().any(is_on), "{file}: see `[profile.dev]` in Cargo.toml");
+    }
 }

@@ -8,9 +8,9 @@ use crate::tools::{self, Tool};
 use crate::{Failure, fmt, process, site};
 
 /// The web app is checked only as WebAssembly, and everything else only natively: no crate is linted twice.
-const NATIVE: &[&str] = &["--workspace", "--exclude=quorarium-app", "--exclude=quorarium-web-*"];
+const NATIVE: &[&str] = &["--workspace", "--exclude=quorarium-*app", "--exclude=quorarium-web-*"];
 const WASM: &[&str] = &[
-    "--package=quorarium-app",
+    "--package=quorarium-*app",
     "--package=browser-example",
     "--package=quorarium-core",
     "--package=quorarium-web-*",

@@ -12,6 +12,7 @@ mod dist;
 mod download_size;
 #[cfg(test)]
 mod features;
+mod first_build;
 mod fmt;
 mod install;
 mod instructions;

@@ -16,9 +16,8 @@ pub(crate) const SCENARIOS: &str = "scenarios.txt";
 pub(crate) const STYLES: &str = "styles.css";
 /// The library that turns elements into a PNG.
 pub(crate) const RASTERIZER: &str = "rasterizer.js";
-/// The files that Trunk does not hash, each with the files that refer to it. A file must precede its referrers, because
-/// renaming it changes their content.
-const FILES: [(&str, &[&str]); 18] = [
+/// The files that Trunk does not hash. A file must precede its referrers, because renaming it changes their content.
+const FILES: [File; 18] = [
     ("worker_bg.wasm", &["worker.js"]),
     ("worker.js", &["worker_loader.js"]),
     ("worker_loader.js", &[DOCUMENT]),
@@ -39,9 +38,17 @@ const FILES: [(&str, &[&str]); 18] = [
     ("card.png", &[DOCUMENT]),
 ];
 
+/// A file's name, and the files that refer to it.
+type File = (&'static str, &'static [&'static str]);
+
+/// Returns the files of a build that Trunk does not hash.
+pub(crate) fn files(is_built: impl Fn(&str) -> bool) -> Vec<File> {
+    FILES.into_iter().filter(|(name, _)| is_built(name)).collect()
+}
+
 /// Strips indentation and comment lines from the scripts that have no integrity hash.
-pub(crate) fn shorten_scripts(folder: &Path) -> Result<(), Failure> {
-    let scripts = FILES.iter().map(|(name, _)| folder.join(name));
+pub(crate) fn shorten_scripts(folder: &Path, files: &[File]) -> Result<(), Failure> {
+    let scripts = files.iter().map(|(name, _)| folder.join(name));
     for script in scripts.filter(|file| file.extension().is_some_and(|kind| kind == "js")) {
         let text = fs::read_to_string(&script)?;
         let lines = text.split_inclusive('\n').map(str::trim_start);
@@ -51,9 +58,9 @@ pub(crate) fn shorten_scripts(folder: &Path) -> Result<(), Failure> {
 }
 
 /// Renames the files, and updates the files that mention them.
-pub(crate) fn name_by_content(folder: &Path) -> Result<(), Failure> {
+pub(crate) fn name_by_content(folder: &Path, files: &[File]) -> Result<(), Failure> {
     rehash_page(folder)?;
-    for (name, mentioned_in) in FILES {
+    for &(name, mentioned_in) in files {
         let renamed = hashed(name, &fs::read(folder.join(name))?);
         fs::rename(folder.join(name), folder.join(&renamed))?;
         for file in mentioned_in {
@@ -132,7 +139,7 @@ mod tests {
                 fs::write(folder.join(file), format!("{text}'./{name}' ")).unwrap();
             }
         }
-        name_by_content(folder).unwrap();
+        name_by_content(folder, &FILES).unwrap();
         let page = fs::read_to_string(folder.join(DOCUMENT)).unwrap();
         let name = |word: &str| word.trim_matches(['\'', '.', '/']).to_owned();
         let names: Vec<String> = page.split_whitespace().map(name).collect();

@@ -1,16 +1,16 @@
 //! `cargo xtask serve`: installs missing tools, compiles the web app, then runs `trunk serve`.
 //!
-//! Trunk opens its port only after a build, so [`Progress`] holds the port until the crates are compiled. The command does
-//! not wait for mdBook, which only the manual needs. A prebuilt mdBook downloads while the web app compiles.
+//! Trunk opens its port only after a build, so [`Progress`] holds the port until the crates are compiled. The first quick
+//! build shows the web app before the rest of the site: see [`first_build`]. A prebuilt mdBook downloads meanwhile.
 
 use std::collections::BTreeSet;
 use std::io::{BufRead as _, BufReader};
 use std::process::{ExitCode, Stdio};
 
 use crate::progress::Progress;
-use crate::site::{Build, PROGRAMS};
+use crate::site::{Build, PROGRAMS, TARGET};
 use crate::tools::Tool;
-use crate::{Failure, process, tools};
+use crate::{Failure, first_build, process, tools};
 
 /// The port in Trunk.toml.
 const PORT: u16 = 8080;
@@ -26,9 +26,15 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
     needed.retain(|tool| *tool != Tool::MdBook);
     tools::ensure(&needed)?;
     // If the download fails or ends too late, the build reports that it has no manual.
-    std::thread::spawn(tools::download_mdbook);
+    let mdbook = std::thread::spawn(tools::download_mdbook);
     if let Some(progress) = progress {
-        compile(build, &progress)?;
+        if build == Build::Quick && first_build::is_due()? {
+            let port = progress.address.port();
+            compile(build, first_build::PROGRAMS, &progress)?;
+            drop(progress);
+            return first_build::serve(&arguments, port, || drop(mdbook.join()));
+        }
+        compile(build, PROGRAMS, &progress)?;
     }
     process::exit_code_of("trunk", &[&["serve"], &arguments[..]].concat())
 }
@@ -59,13 +65,20 @@ fn listen(port: u16) -> Option<Progress> {
 }
 
 /// A compile error is no failure here: Trunk reports it too, and then waits for a file to change.
-fn compile(build: Build, progress: &Progress) -> Result<(), Failure> {
-    let tree = [&["tree", "--prefix=none", "--edges=normal,build", "--color=never"], &PROGRAMS[..]]
-        .concat();
+fn compile(build: Build, programs: &str, progress: &Progress) -> Result<(), Failure> {
+    let tree = [
+        "tree",
+        "--prefix=none",
+        "--edges=normal,build",
+        "--color=never",
+        "--target",
+        TARGET,
+        programs,
+    ];
     let Some(tree) = process::output_of("cargo", &tree) else { return Ok(()) };
     let all: BTreeSet<&str> = tree.lines().map(|line| line.trim_end_matches(" (*)")).collect();
     let mut cargo = process::command("cargo");
-    cargo.args(build.cargo_arguments()).arg("--message-format=json-render-diagnostics");
+    cargo.args(build.cargo_arguments(programs)).arg("--message-format=json-render-diagnostics");
     let (mut cargo, mut done) = (cargo.stdout(Stdio::piped()).spawn()?, BTreeSet::new());
     for line in BufReader::new(cargo.stdout.take().ok_or("no standard output")?).lines() {
         done.extend(compiled_package(&line?));

@@ -9,15 +9,15 @@ use std::process::ExitCode;
 
 use crate::names::{self, DOCUMENT, RASTERIZER, SCENARIOS, STYLES};
 use crate::tools::Tool;
-use crate::{Failure, process, words};
+use crate::{Failure, first_build, process, words};
 
 /// The target of everything that runs in a browser.
 pub(crate) const TARGET: &str = "wasm32-unknown-unknown";
-/// Selects the page and its workers in a Cargo command.
-pub(crate) const PROGRAMS: [&str; 3] = ["--package=quorarium-app", "--target", TARGET];
+/// Selects the page and all its workers in a Cargo command.
+pub(crate) const PROGRAMS: &str = "--package=quorarium-*app";
 
 /// The site's folder for `examples/browser`.
-const EXAMPLE: &str = "example";
+pub(crate) const EXAMPLE: &str = "example";
 
 /// One of the two builds of the web app.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,9 +47,9 @@ impl Build {
         }
     }
 
-    /// Returns the arguments with which Cargo compiles all programs, as Trunk would one by one.
-    pub(crate) fn cargo_arguments(self) -> Vec<&'static str> {
-        [&["build", "--bins", "--profile", self.profile()], &PROGRAMS[..]].concat()
+    /// Returns the arguments with which Cargo compiles these programs, as Trunk would one by one.
+    pub(crate) fn cargo_arguments(self, programs: &str) -> [&str; 7] {
+        ["build", "--bins", "--profile", self.profile(), "--target", TARGET, programs]
     }
 
     /// Builds the site into `folder`.
@@ -58,7 +58,7 @@ impl Build {
             return process::run("trunk", &["build", "--dist", folder]);
         }
         // Cargo links the binaries in parallel. Trunk would link them one at a time.
-        process::run("cargo", &self.cargo_arguments())?;
+        process::run("cargo", &self.cargo_arguments(PROGRAMS))?;
         process::run("trunk", &["build", "--release", "--dist", folder])
     }
 }
@@ -70,14 +70,20 @@ pub(crate) fn finish() -> Result<ExitCode, Failure> {
     fs::write(folder.join(SCENARIOS), words::stories::gallery()?)?;
     fs::write(folder.join(STYLES), styles()?)?;
     fs::write(folder.join(RASTERIZER), rasterizer()?)?;
-    names::shorten_scripts(&folder)?;
-    names::name_by_content(&folder)?;
+    let is_first = first_build::is_running();
+    let files = names::files(|name| !(is_first && first_build::omits(name)));
+    names::shorten_scripts(&folder, &files)?;
+    names::name_by_content(&folder, &files)?;
     if let Ok(address) = env::var("QUORARIUM_PROJECT") {
         let page = folder.join(DOCUMENT);
         fs::write(&page, crate::dist::with_project(&fs::read_to_string(&page)?, &address)?)?;
     }
-    crate::manual::add(&folder)?;
     words::site::add_languages(&folder)?;
+    if is_first {
+        first_build::write_notices(&folder)?;
+        return Ok(ExitCode::SUCCESS);
+    }
+    crate::manual::add(&folder)?;
     let is_release = env::var("TRUNK_PROFILE").is_ok_and(|profile| profile == "release");
     build_example(if is_release { Build::Release } else { Build::Quick }, &folder.join(EXAMPLE))?;
     // A cached quick build would only hide a developer's changes.

@@ -177,7 +177,11 @@ impl Plan {
     }
 
     fn tools(&self) -> Vec<Tool> {
-        self.parts.iter().flat_map(|part| self.tools_of(*part)).collect()
+        let mut tools: Vec<Tool> =
+            self.parts.iter().flat_map(|part| self.tools_of(*part)).collect();
+        // The test runner brings a wasm-bindgen for Trunk too.
+        tools.sort_by_key(|tool| *tool != Tool::WasmTestRunner);
+        tools
     }
 
     fn tools_of(&self, part: Part) -> Vec<Tool> {
@@ -201,9 +205,10 @@ impl Plan {
                 [Build::Release.tools(), &others].concat()
             }
             (Part::Library, _) => {
-                [Build::Release.tools(), &[Tool::Node, Tool::NpmPackages, Tool::Chromium]].concat()
+                let others = [Tool::WasmTestRunner, Tool::Node, Tool::NpmPackages, Tool::Chromium];
+                [Build::Release.tools(), &others].concat()
             }
-            (Part::Wasm, _) => vec![Tool::WasmTarget, Tool::WasmBindgen, Tool::Chromium],
+            (Part::Wasm, _) => vec![Tool::WasmTarget, Tool::WasmTestRunner, Tool::Chromium],
             (Part::Page, is_long) => {
                 let browsers: &[Tool] =
                     if is_long { &[Tool::Firefox, Tool::WebKit, Tool::ChineseFont] } else { &[] };
@@ -237,7 +242,7 @@ fn native(plan: &Plan, report: &mut Report) -> Result<(), Failure> {
     let examples = [
         "--doc",
         "--exclude=browser-example",
-        "--exclude=quorarium-app",
+        "--exclude=quorarium-*app",
         "--exclude=quorarium-web-*",
     ];
     report.step("documentation examples", Command::new("cargo").args(test).args(examples))?;
@@ -314,12 +319,13 @@ fn checks(report: &mut Report) -> Result<(), Failure> {
         clippy.args(["--", "-Dwarnings"]);
         clippy
     });
-    // No other step builds these two programs with clippy.
-    let [generator, compressor] = [proto::GENERATOR, dist::COMPRESSOR].map(|program| {
-        let mut clippy = Command::new("cargo");
-        clippy.arg("clippy").args(program).args(["--", "-Dwarnings"]);
-        clippy
-    });
+    // No other step builds these programs with clippy.
+    let [generator, compressor, bindgen] = [proto::GENERATOR, dist::COMPRESSOR, tools::BINDGEN]
+        .map(|program| {
+            let mut clippy = Command::new("cargo");
+            clippy.arg("clippy").args(program).args(["--", "-Dwarnings"]);
+            clippy
+        });
     let mut instructions = Command::new("cargo");
     instructions.args(["xtask", "bench", "--check-instructions"]);
     for (name, mut command) in [
@@ -328,6 +334,7 @@ fn checks(report: &mut Report) -> Result<(), Failure> {
         ("clippy, simulator benchmark", sim_clippy),
         ("clippy, generator", generator),
         ("clippy, compressor", compressor),
+        ("clippy, wasm-bindgen", bindgen),
         ("instruction counts", instructions),
     ] {
         if report.step(name, &mut command)? {

@@ -39,6 +39,7 @@ const SETTINGS: [(&str, &str); 9] = [
 ];
 /// The folder that mdBook writes to, in its root folder.
 const OUTPUT: &str = "book";
+const MISSING: &str = include_str!("../../../www/manual/missing.html");
 
 /// Paths in mdBook's root folder, each with its content.
 type Sources = Vec<(String, Vec<u8>)>;
@@ -61,12 +62,12 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
 
 /// Writes the manual into a site whose files have their final names.
 pub(crate) fn add(site: &Path) -> Result<(), Failure> {
-    let (book, manual) = (Book::read(&tools::workspace_root())?, site.join(FOLDER));
     let Some(mdbook) = tools::mdbook() else {
         eprintln!("xtask: this build has no manual, because mdBook is not installed.");
         eprintln!("xtask: run `cargo xtask manual` to add it.");
-        return write_notices(&book, &manual);
+        return write_notices(site, MISSING);
     };
+    let (book, manual) = (Book::read(&tools::workspace_root())?, site.join(FOLDER));
     let cache = std::env::current_exe()?.with_file_name("manual");
     // `serve` and a test run can build at the same time.
     let lock = File::create(cache.with_extension("lock"))?;
@@ -114,11 +115,10 @@ fn render(mdbook: &Path, root: &Path) -> Result<(), Failure> {
     Err(format!("mdBook: {}", String::from_utf8_lossy(&output.stderr).trim()).into())
 }
 
-/// Writes a notice at the address of each page.
-fn write_notices(book: &Book, manual: &Path) -> Result<(), Failure> {
-    for page in book.pages().chain(["index.md"]) {
-        let notice = include_str!("../../../www/manual/missing.html");
-        let file = manual.join(page).with_extension("html");
+/// Writes a notice at the address of each page. Its `{app}` becomes the address of the web app.
+pub(crate) fn write_notices(site: &Path, notice: &str) -> Result<(), Failure> {
+    for page in Book::read(&tools::workspace_root())?.pages().chain(["index.md"]) {
+        let file = site.join(FOLDER).join(page).with_extension("html");
         write(&file, notice.replace("{app}", &app::address_from(page)))?;
     }
     Ok(())
@@ -153,15 +153,15 @@ mod tests {
 
     #[test]
     fn manual_without_mdbook_has_a_notice_at_each_address() {
-        let manual = std::env::temp_dir().join(format!("notices-{}", std::process::id()));
-        write_notices(&Book::read(&tools::workspace_root()).unwrap(), &manual).unwrap();
+        let site = std::env::temp_dir().join(format!("notices-{}", std::process::id()));
+        write_notices(&site, MISSING).unwrap();
         for (page, app) in
             [("index.html", "../"), ("README.html", "../"), ("reference/cli.html", "../../")]
         {
-            let notice = fs::read_to_string(manual.join(page)).unwrap();
+            let notice = fs::read_to_string(site.join(FOLDER).join(page)).unwrap();
             assert!(notice.contains("cargo xtask manual"), "{notice}");
             assert!(notice.contains(&format!("href=\"{app}\"")), "{notice}");
         }
-        fs::remove_dir_all(manual).unwrap();
+        fs::remove_dir_all(site).unwrap();
     }
 }

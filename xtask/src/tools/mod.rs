@@ -4,6 +4,7 @@
 //! Prebuilt binaries are preferred over compiling ([`release`]). A tool that cannot be installed does not stop the
 //! others, and one error has the commands for all such tools.
 
+mod bindgen;
 mod browser;
 mod etcd;
 mod mdbook;
@@ -15,14 +16,14 @@ use std::ffi::OsString;
 use std::fmt;
 use std::path::{Path, PathBuf};
 
+pub(crate) use bindgen::FOR_TRUNK as BINDGEN;
 pub(crate) use browser::{Browser, firefox, webkit_driver};
 pub(crate) use mdbook::{download_mdbook, mdbook};
 pub(crate) use pinned::search_path;
 
+use self::bindgen::VERSION as WASM_BINDGEN;
 use crate::{Failure, process};
 
-/// Must match Cargo.toml and Trunk.toml.
-const WASM_BINDGEN: &str = "0.2.132";
 /// Must match crates/dev/bench/Cargo.toml.
 const GUNGRAUN: &str = "0.20.2";
 const YEW_FMT: &str = "0.6.3";
@@ -59,7 +60,10 @@ pub(crate) const NPM: &str = if cfg!(windows) { "npm.cmd" } else { "npm" };
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Tool {
     WasmTarget,
+    /// Only for Trunk.
     WasmBindgen,
+    /// Includes the real wasm-bindgen.
+    WasmTestRunner,
     Trunk,
     YewFmt,
     MdBook,
@@ -138,6 +142,7 @@ impl Tool {
         match self {
             Tool::WasmTarget => "the Rust target wasm32-unknown-unknown".to_owned(),
             Tool::WasmBindgen => format!("wasm-bindgen {WASM_BINDGEN}"),
+            Tool::WasmTestRunner => format!("wasm-bindgen {WASM_BINDGEN} with its test runner"),
             Tool::Trunk => format!("Trunk {TRUNK}"),
             Tool::YewFmt => format!("yew-fmt {YEW_FMT}"),
             Tool::MdBook => format!("mdBook {}", mdbook::VERSION),
@@ -175,7 +180,8 @@ impl Tool {
             | Tool::NewerEtcd => "seconds",
             Tool::YewFmt => "about a minute, compiled",
             Tool::Gungraun => "about 3 minutes, compiled",
-            Tool::WasmBindgen | Tool::MdBook => "seconds; 2 minutes if it must be compiled",
+            Tool::WasmBindgen => "seconds; a minute if it must be compiled",
+            Tool::WasmTestRunner | Tool::MdBook => "seconds; 2 minutes if it must be compiled",
             Tool::Trunk => "seconds; 3 minutes if it must be compiled",
             Tool::Node => "by hand",
             Tool::Chromium
@@ -197,11 +203,8 @@ impl Tool {
                     Path::new(&root).join("lib/rustlib/wasm32-unknown-unknown/lib").is_dir()
                 })
             }
-            Tool::WasmBindgen => {
-                let pinned = format!("wasm-bindgen {WASM_BINDGEN}");
-                process::output_of("wasm-bindgen", &["--version"]) == Some(pinned)
-                    && on_path("wasm-bindgen-test-runner").is_some()
-            }
+            Tool::WasmBindgen => bindgen::is_there_for_trunk(),
+            Tool::WasmTestRunner => bindgen::is_on_path(),
             Tool::Gungraun => {
                 let pinned = format!("gungraun-runner {GUNGRAUN}");
                 process::output_of("gungraun-runner", &["--version"]) == Some(pinned)
@@ -265,7 +268,8 @@ impl Tool {
             Tool::WasmTarget => {
                 process::run("rustup", &["target", "add", "wasm32-unknown-unknown"])
             }
-            Tool::WasmBindgen => self.install_wasm_bindgen(),
+            Tool::WasmBindgen => bindgen::install_for_trunk(),
+            Tool::WasmTestRunner => bindgen::install(),
             Tool::Trunk => self.install_trunk(),
             Tool::YewFmt => cargo_install(
                 &["yew-fmt", "--version", YEW_FMT, "--locked"],
@@ -312,21 +316,6 @@ impl Tool {
         }
     }
 
-    fn install_wasm_bindgen(self) -> Result<(), Failure> {
-        let programs = ["wasm-bindgen", "wasm-bindgen-test-runner"];
-        let root = pinned::root_for("wasm-bindgen");
-        if self.is_downloaded(release::wasm_bindgen(WASM_BINDGEN), &programs, &root) {
-            return Ok(());
-        }
-        // Not --locked: this release's lock file names a yanked version. The default feature is TLS, which the test
-        // runner needs only for a remote WebDriver.
-        let package = ["wasm-bindgen-cli", "--version", WASM_BINDGEN, "--no-default-features"];
-        let programs = programs.map(|program| ["--bin", program]);
-        // These crates process modules of tens of megabytes in every build.
-        let optimised = ["walrus", "wasmparser", "wasm-encoder", "wasm-bindgen-cli-support"];
-        cargo_install(&[&package[..], programs.as_flattened()].concat(), &optimised, &root)
-    }
-
     fn install_trunk(self) -> Result<(), Failure> {
         let root = pinned::root_for("trunk");
         let from_conda =
@@ -367,7 +356,7 @@ impl Tool {
     fn by_hand(self) -> String {
         match self {
             Tool::WasmTarget => "rustup target add wasm32-unknown-unknown".to_owned(),
-            Tool::WasmBindgen => format!(
+            Tool::WasmBindgen | Tool::WasmTestRunner => format!(
                 "cargo install wasm-bindgen-cli --version {WASM_BINDGEN} --no-default-features"
             ),
             Tool::Trunk => {
@@ -556,6 +545,7 @@ mod tests {
         let read = |file| std::fs::read_to_string(workspace_root().join(file)).unwrap();
         let (cargo, trunk) = (read("Cargo.toml"), read("Trunk.toml"));
         assert!(cargo.contains(&format!("wasm-bindgen = \"={WASM_BINDGEN}\"")));
+        assert!(read("xtask/Cargo.toml").contains(&format!("version = \"={WASM_BINDGEN}\"")));
         assert!(trunk.contains(&format!("wasm_bindgen = \"{WASM_BINDGEN}\"")));
         assert!(trunk.contains(&format!("wasm_opt = \"version_{BINARYEN}\"")));
         assert!(read(".github/workflows/release.yml").contains(MATURIN));

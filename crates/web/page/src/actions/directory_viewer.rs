@@ -328,7 +328,9 @@ impl Inner {
         self: &Rc<Self>,
         opening: Array,
     ) -> Result<oneshot::Receiver<Result<JsValue, Phrase>>, Phrase> {
-        let worker = bridge::spawn("directory_viewer", "")
+        const PROGRAM: &str = "directory_viewer";
+        bridge::script_of(PROGRAM).ok_or(words::VIEWER_NOT_BUILT)?;
+        let worker = bridge::spawn(PROGRAM, "")
             .map_err(|error| words::viewer_not_started(&format!("{error:?}")))?;
         let message = Closure::<dyn FnMut(MessageEvent)>::new({
             let inner = Rc::clone(self);

@@ -44,15 +44,17 @@ pub(crate) fn spawn(program: &str, part: &str) -> Result<Worker, JsValue> {
     if let Some(worker) = started_early().filter(|_| program == SIMULATOR && part.is_empty()) {
         return worker.call0(&JsValue::NULL).map(JsCast::unchecked_into);
     }
-    let document = web_sys::window().and_then(|window| window.document());
-    let document = document.ok_or("there is no document")?;
-    let entry = document.query_selector(&format!("meta[name={program}]"))?;
-    let file = entry.and_then(|entry| entry.get_attribute("content"));
-    let file = file.ok_or_else(|| format!("the document names no {program}"))?;
+    let file = script_of(program).ok_or_else(|| format!("the document names no {program}"))?;
     let options = WorkerOptions::new();
     options.set_type(WorkerType::Module);
     options.set_name(part);
     Worker::new_with_options(&file, &options)
+}
+
+/// Returns the file name of a worker's script. The first build of `cargo xtask serve` has only the simulator's.
+pub(crate) fn script_of(program: &str) -> Option<String> {
+    let document = web_sys::window()?.document()?;
+    document.query_selector(&format!("meta[name={program}]")).ok()??.get_attribute("content")
 }
 
 /// Returns the function through which www/start.js provides the worker that it has already started.

@@ -105,6 +105,8 @@ pub(crate) fn written(written: &Written) -> Text {
     }
 }
 
+pub(crate) const VIEWER_NOT_BUILT: Text =
+    text!("the directory viewer is still being built; reload this page in a minute or two");
 pub(crate) const VIEWER_CLOSED: Text = text!("it was closed, or another file was opened");
 
 /// The verdict on intact files. The [`SLOT`] takes a clause about Kubernetes objects.
