@@ -80,7 +80,7 @@ jobs:
       - name: Build the CLI with the web app built in, and its wheel
         run: |
           export QUORARIUM_SITE="$GITHUB_WORKSPACE/target/dist/$SITE"
-          pipx run --spec maturin==1.17.1 maturin build --release --out .
+          pipx run --spec maturin==1.17.3 maturin build --release --out .
           target/release/quorarium --help
       - name: Create the archive
         run: |

@@ -120,6 +120,7 @@ pub(crate) fn build_wasm(area: &str, build: &WasmBuild) -> Result<String, Failur
     let node = ["--target", "experimental-nodejs-module", "--out-dir", folder];
     process::run("wasm-bindgen", &[&node[..], &[module.as_str()]].concat())?;
     let code = format!("{folder}/bench_bg.wasm");
-    process::run(tools::wasm_opt(), &[level, &code, "-o", &code])?;
+    let wasm_opt = tools::wasm_opt().ok_or("wasm-opt is not installed")?;
+    process::run(&wasm_opt, &[level, &code, "-o", &code])?;
     Ok(folder.to_owned())
 }

@@ -7,9 +7,7 @@ use std::env::{self, consts::EXE_SUFFIX};
 use std::fs;
 use std::path::PathBuf;
 
-use directories::ProjectDirs;
-
-use super::{Tool, cargo_install, on_path, pinned, release};
+use super::{Tool, cargo_install, on_path, pinned, release, trunk_cache};
 use crate::{Failure, process};
 
 /// Must match Cargo.toml, xtask/Cargo.toml and Trunk.toml.
@@ -62,11 +60,8 @@ fn download() -> bool {
     Tool::WasmTestRunner.is_downloaded(release::wasm_bindgen(VERSION), &PROGRAMS, &root)
 }
 
-/// Returns the folder in which Trunk keeps its own download of this version.
 fn cache() -> Result<PathBuf, Failure> {
-    let trunk =
-        ProjectDirs::from("dev", "trunkrs", "trunk").ok_or("the user has no home folder")?;
-    Ok(trunk.cache_dir().join(format!("wasm-bindgen-{VERSION}")))
+    trunk_cache(&format!("wasm-bindgen-{VERSION}"))
 }
 
 fn file_name() -> String {

@@ -10,6 +10,7 @@ mod etcd;
 mod mdbook;
 mod pinned;
 mod release;
+mod wasm_opt;
 
 use std::env::consts::EXE_SUFFIX;
 use std::ffi::OsString;
@@ -20,6 +21,7 @@ pub(crate) use bindgen::FOR_TRUNK as BINDGEN;
 pub(crate) use browser::{Browser, firefox, webkit_driver};
 pub(crate) use mdbook::{download_mdbook, mdbook};
 pub(crate) use pinned::search_path;
+pub(crate) use wasm_opt::wasm_opt;
 
 use self::bindgen::VERSION as WASM_BINDGEN;
 use crate::{Failure, process};
@@ -27,11 +29,10 @@ use crate::{Failure, process};
 /// Must match crates/dev/bench/Cargo.toml.
 const GUNGRAUN: &str = "0.20.2";
 const YEW_FMT: &str = "0.6.3";
-const TRUNK: &str = "0.21.14";
-/// The version prefix of acceptable Trunk releases.
-const TRUNK_LINE: &str = "trunk 0.21.";
-/// Must match Trunk.toml.
-const BINARYEN: &str = "132";
+const TRUNK: &str = "0.22.1";
+/// conda-forge can be a release behind, and compiling Trunk takes longer than the web app.
+const TRUNK_LINES: [&str; 2] = ["trunk 0.21.", "trunk 0.22."];
+const TRUNK_ON_CONDA: &str = "trunk>=0.21.14,<0.23";
 /// The release that the proof against a real API server expects.
 const KUBERNETES: &str = "1.34.3";
 const KUBERNETES_PACKAGES: [&str; 2] = ["kubernetes-server", "kubernetes-client"];
@@ -50,7 +51,7 @@ const PATRONI: &[&str] = &["patroni", "python3-etcd", "postgresql"];
 const WEBKIT: &[&str] = &["webkit2gtk-driver", "xvfb", "xauth", "dbus-x11"];
 const PIFPAF: &str = "pifpaf==3.4.0";
 /// Must match .github/workflows/release.yml.
-const MATURIN: &str = "maturin==1.17.1";
+const MATURIN: &str = "maturin==1.17.3";
 /// Must match tests/package.json.
 const NODE_MAJOR_MIN: u32 = 26;
 /// On Windows, npm is a script and needs its file extension.
@@ -147,7 +148,7 @@ impl Tool {
             Tool::YewFmt => format!("yew-fmt {YEW_FMT}"),
             Tool::MdBook => format!("mdBook {}", mdbook::VERSION),
             Tool::Node => format!("Node.js {NODE_MAJOR_MIN} or later"),
-            Tool::WasmOpt => format!("wasm-opt {BINARYEN}"),
+            Tool::WasmOpt => format!("wasm-opt {}", wasm_opt::VERSION),
             Tool::NpmPackages => "npm packages for the browser tests".to_owned(),
             Tool::Chromium => "Chromium with its driver".to_owned(),
             Tool::Firefox => "Firefox".to_owned(),
@@ -211,18 +212,12 @@ impl Tool {
             }
             Tool::YewFmt => process::output_of("yew-fmt", &["--version"]) == Some(self.name()),
             Tool::Trunk => process::output_of("trunk", &["--version"])
-                .is_some_and(|version| version.starts_with(TRUNK_LINE)),
+                .is_some_and(|version| TRUNK_LINES.iter().any(|line| version.starts_with(line))),
             Tool::MdBook => mdbook().is_some(),
             Tool::Node => process::output_of("node", &["--version"])
                 .and_then(|version| version.trim_start_matches('v').split('.').next()?.parse().ok())
                 .is_some_and(|major: u32| major >= NODE_MAJOR_MIN && on_path(NPM).is_some()),
-            // Without npm, Trunk downloads wasm-opt itself.
-            Tool::WasmOpt => {
-                on_path(NPM).is_none()
-                    || process::output_of(wasm_opt(), &["--version"]).is_some_and(|version| {
-                        version.split_whitespace().any(|word| word == BINARYEN)
-                    })
-            }
+            Tool::WasmOpt => wasm_opt().is_some(),
             Tool::NpmPackages => {
                 let wanted = std::fs::read(LOCK_FILE).ok();
                 wanted.is_some() && wanted == std::fs::read(INSTALLED_LOCK_FILE).ok()
@@ -283,14 +278,7 @@ impl Tool {
                 &pinned::root_for("gungraun-runner"),
             ),
             Tool::Node => Err("system packages are often too old, so xtask installs none".into()),
-            Tool::WasmOpt => {
-                let prefix = npm_prefix(&pinned::root_for(wasm_opt()), cfg!(windows));
-                let package = format!("binaryen@{BINARYEN}");
-                process::run(
-                    NPM,
-                    &["install", "--global", "--prefix", &prefix.to_string_lossy(), &package],
-                )
-            }
+            Tool::WasmOpt => wasm_opt::install(),
             Tool::NpmPackages => {
                 process::run(NPM, &["ci", "--prefix=tests", "--no-audit", "--no-fund"])?;
                 std::fs::copy(LOCK_FILE, INSTALLED_LOCK_FILE)?;
@@ -319,7 +307,7 @@ impl Tool {
     fn install_trunk(self) -> Result<(), Failure> {
         let root = pinned::root_for("trunk");
         let from_conda =
-            |conda| release::from_conda(conda, &["trunk"], TRUNK, &["trunk"], &root.join("bin"));
+            |conda| release::from_conda(conda, &[TRUNK_ON_CONDA], &["trunk"], &root.join("bin"));
         if self.is_downloaded(release::trunk(TRUNK), &["trunk"], &root)
             || release::conda()
                 .is_some_and(|conda| self.works_from("conda-forge", from_conda(conda)))
@@ -372,12 +360,7 @@ impl Tool {
             Tool::ChineseFont => "apt-get install fonts-noto-cjk".to_owned(),
             Tool::Node if cfg!(target_os = "macos") => "brew install node".to_owned(),
             Tool::Node => format!("install {} with npm from https://nodejs.org", self.name()),
-            Tool::WasmOpt => {
-                format!(
-                    "npm install --global --prefix {} binaryen@{BINARYEN}",
-                    npm_prefix(&cargo_home(), cfg!(windows)).display()
-                )
-            }
+            Tool::WasmOpt => wasm_opt::by_hand(),
             Tool::NpmPackages => "npm ci --prefix=tests".to_owned(),
             Tool::Chromium if on_path("apt-get").is_none() => browser::BY_HAND.to_owned(),
             Tool::Chromium => {
@@ -442,7 +425,13 @@ fn cargo_install(arguments: &[&str], optimised: &[&str], root: &Path) -> Result<
 fn install_kubernetes() -> Result<(), Failure> {
     let conda = release::conda().ok_or("installing Kubernetes needs a conda client")?;
     let into = kubernetes_bin();
-    release::from_conda(conda, &KUBERNETES_PACKAGES, KUBERNETES, &KUBERNETES_PROGRAMS, &into)
+    let packages = KUBERNETES_PACKAGES.map(|package| format!("{package}={KUBERNETES}"));
+    release::from_conda(
+        conda,
+        &packages.each_ref().map(String::as_str),
+        &KUBERNETES_PROGRAMS,
+        &into,
+    )
 }
 
 fn kubernetes_prefix() -> PathBuf {
@@ -504,15 +493,10 @@ pub(crate) fn cargo_home() -> PathBuf {
     })
 }
 
-/// Returns the prefix with which npm installs programs into the `bin` of `root`. On Windows, it adds no `bin` itself.
-fn npm_prefix(root: &Path, is_windows: bool) -> PathBuf {
-    if is_windows { root.join("bin") } else { root.to_owned() }
-}
-
-/// Returns the name of wasm-opt. On Windows, npm installs a script, which is found only by its whole name.
-pub(crate) fn wasm_opt() -> &'static str {
-    const SCRIPT: &str = "wasm-opt.cmd";
-    if cfg!(windows) && on_path(SCRIPT).is_some() { SCRIPT } else { "wasm-opt" }
+/// Returns the folder in which Trunk looks for its own download of a tool, unless the tool is on `PATH`.
+fn trunk_cache(tool_and_version: &str) -> Result<PathBuf, Failure> {
+    let trunk = directories::ProjectDirs::from("dev", "trunkrs", "trunk");
+    Ok(trunk.ok_or("the user has no home folder")?.cache_dir().join(tool_and_version))
 }
 
 fn cargo_bin() -> PathBuf {
@@ -535,19 +519,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn npm_installs_into_a_bin_folder_on_every_system() {
-        let root = Path::new("cargo");
-        assert_eq!(npm_prefix(root, false).join("bin"), npm_prefix(root, true));
-    }
-
-    #[test]
     fn the_pinned_versions_are_the_same_everywhere() {
         let read = |file| std::fs::read_to_string(workspace_root().join(file)).unwrap();
         let (cargo, trunk) = (read("Cargo.toml"), read("Trunk.toml"));
         assert!(cargo.contains(&format!("wasm-bindgen = \"={WASM_BINDGEN}\"")));
         assert!(read("xtask/Cargo.toml").contains(&format!("version = \"={WASM_BINDGEN}\"")));
         assert!(trunk.contains(&format!("wasm_bindgen = \"{WASM_BINDGEN}\"")));
-        assert!(trunk.contains(&format!("wasm_opt = \"version_{BINARYEN}\"")));
+        for config in [&trunk, &read("examples/browser/Trunk.toml")] {
+            assert!(config.contains(&format!("wasm_opt = \"version_{}\"", wasm_opt::VERSION)));
+        }
         assert!(read(".github/workflows/release.yml").contains(MATURIN));
         assert!(read("tests/package.json").contains(&format!("\"node\": \">={NODE_MAJOR_MIN}\"")));
         let bench = read("crates/dev/bench/Cargo.toml");

@@ -46,6 +46,17 @@ pub(super) fn mdbook(version: &str) -> Option<String> {
     Some(format!("{releases}/v{version}/mdbook-v{version}-{ARCH}-{target}.{archive}"))
 }
 
+/// Returns the URL of binaryen's release for this platform.
+pub(super) fn binaryen(version: &str) -> Option<String> {
+    let arch = match (ARCH, OS) {
+        ("aarch64", "macos") => "arm64",
+        ("x86_64", "linux" | "macos" | "windows") | ("aarch64", "linux") => ARCH,
+        _ => return None,
+    };
+    let releases = "https://github.com/WebAssembly/binaryen/releases/download";
+    Some(format!("{releases}/version_{version}/binaryen-version_{version}-{arch}-{OS}.tar.gz"))
+}
+
 fn wanted() -> String {
     std::env::var("QUORARIUM_TOOLS").unwrap_or_default()
 }
@@ -63,14 +74,19 @@ pub(super) fn conda() -> Option<&'static str> {
 
 /// Downloads an archive, and copies the named programs from it into a folder.
 pub(super) fn install(url: &str, programs: &[&str], into: &Path) -> Result<(), Failure> {
-    fetch(programs, into, |folder| unpack(url, folder))
+    fetch(programs, into, |folder| unpack(url, folder, &[]))
 }
 
-/// Copies the named programs from conda-forge packages into a folder.
+/// Downloads an archive, and unpacks the contents of its top folder. A program may need the libraries beside it.
+pub(super) fn install_whole(url: &str, into: &Path) -> Result<(), Failure> {
+    std::fs::create_dir_all(into)?;
+    unpack(url, into, &["--strip-components=1"])
+}
+
+/// Copies the named programs from conda-forge packages, each given with its versions, into a folder.
 pub(super) fn from_conda(
     client: &str,
     packages: &[&str],
-    version: &str,
     programs: &[&str],
     into: &Path,
 ) -> Result<(), Failure> {
@@ -78,10 +94,8 @@ pub(super) fn from_conda(
         // The conda client must create the folder itself.
         std::fs::remove_dir(folder)?;
         let prefix = folder.to_string_lossy();
-        let pinned: Vec<String> = packages.iter().map(|name| format!("{name}={version}")).collect();
-        let pinned: Vec<&str> = pinned.iter().map(String::as_str).collect();
         let create = ["create", "--yes", "--quiet", "--override-channels", "--channel=conda-forge"];
-        process::run(client, &[&create[..], &["--prefix", &prefix], &pinned].concat())
+        process::run(client, &[&create[..], &["--prefix", &prefix], packages].concat())
     })
 }
 
@@ -105,12 +119,13 @@ fn fetch(
     installed
 }
 
-fn unpack(url: &str, folder: &Path) -> Result<(), Failure> {
+fn unpack(url: &str, folder: &Path, options: &[&str]) -> Result<(), Failure> {
     let archive = folder.join("archive");
     let (archive, folder) = (archive.to_string_lossy(), folder.to_string_lossy());
     let download = ["--fail", "--location", "--silent", "--show-error", "--connect-timeout", "10"];
     process::run("curl", &[&download[..], &["--output", &archive, url]].concat())?;
-    process::run("tar", &["-xf", &archive, "-C", &folder])
+    process::run("tar", &[&["-xf", &archive, "-C", &folder], options].concat())?;
+    Ok(std::fs::remove_file(&*archive)?)
 }
 
 /// Copies a program from a folder or one of its direct subfolders.
@@ -140,9 +155,11 @@ mod tests {
         let bin = folder.join("bin");
         install(&url, &["tool"], &bin).unwrap();
         let installed = std::fs::read_to_string(bin.join("tool")).unwrap();
+        install_whole(&url, &folder.join("whole")).unwrap();
+        let whole = std::fs::read_to_string(folder.join("whole/tool")).unwrap();
         let missing = install(&url, &["other"], &bin).unwrap_err().to_string();
         std::fs::remove_dir_all(&folder).unwrap();
-        assert_eq!(installed, "a program");
+        assert_eq!([installed, whole], ["a program"; 2]);
         assert_eq!(missing, "the archive has no other");
     }
 }

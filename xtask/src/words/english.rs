@@ -10,6 +10,7 @@ use crate::{Failure, tools};
 
 /// The gettext context of the messages in index.html.
 pub(super) const DOCUMENT: &str = "document";
+const MACROS: [&str; 4] = ["say", "say!", "said!", "text!"];
 
 /// A text to translate.
 #[derive(Debug, PartialEq, Eq)]
@@ -44,7 +45,10 @@ pub(super) fn messages() -> Result<Vec<Message>, Failure> {
         if file.split('/').take(4).any(|name| name == "src") && !file.ends_with("tests.rs") {
             let code = read(&file)?;
             let code = code.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
-            in_code(code.parse().map_err(|error| format!("{file}: {error}"))?, &file, &mut all);
+            // Splitting code into tokens takes most of the time of Trunk's hook.
+            if MACROS.iter().any(|name| code.contains(&format!("{name}("))) {
+                in_code(code.parse().map_err(|error| format!("{file}: {error}"))?, &file, &mut all);
+            }
         }
     }
     let sources = read("www/sources.txt")?;
@@ -81,7 +85,7 @@ fn in_code(code: TokenStream, file: &str, all: &mut Vec<Message>) {
             TokenTree::Punct(sign) if sign.as_char() == '!' => name.push('!'),
             TokenTree::Punct(_) | TokenTree::Literal(_) => name.clear(),
             TokenTree::Group(group) => {
-                if ["say", "say!", "said!", "text!"].contains(&name.as_str()) {
+                if MACROS.contains(&name.as_str()) {
                     all.extend(message(group.stream(), file, name == "text!"));
                 }
                 in_code(group.stream(), file, all);
