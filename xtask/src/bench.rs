@@ -112,7 +112,7 @@ const AS_THE_PAGE: WasmBuild = WasmBuild { profile: "page", level: "-O1" };
 /// Builds the benchmarks for Node, and returns the output folder.
 pub(crate) fn build_wasm(area: &str, build: &WasmBuild) -> Result<String, Failure> {
     let WasmBuild { profile, level } = build;
-    tools::ensure(&[Tool::WasmTarget, Tool::WasmBindgen, Tool::WasmOpt, Tool::Node])?;
+    tools::ensure(&[Tool::WasmTarget, Tool::WasmBindgenCli, Tool::WasmOpt, Tool::Node])?;
     let target = "wasm32-unknown-unknown";
     let build = ["build", "--quiet", "--profile", profile, "--lib", "--target", target];
     process::run("cargo", &[&build[..], &only(area)[..]].concat())?;

@@ -1,4 +1,5 @@
-//! Tests that a build of one package reuses the build of the workspace: see `crates/dev/workspace-hack`.
+//! Tests what the builds compile. A build of one package must reuse the build of the workspace: see
+//! `crates/dev/workspace-hack`.
 
 use std::collections::BTreeSet;
 use std::process::Command;
@@ -76,25 +77,34 @@ fn builds_omit_the_costly_crates_that_they_do_not_need() {
     }
 }
 
+/// Returns the folder of each crate with a source file that contains `text`, and the crate's manifest.
+fn crates_with(text: &str) -> Vec<(String, String)> {
+    let root = tools::workspace_root();
+    let mut git = Command::new("git");
+    git.current_dir(&root).args(["grep", "-lF", text, "--", "crates/*/src/*.rs"]);
+    let files = String::from_utf8(git.output().unwrap().stdout).unwrap();
+    let folders: BTreeSet<&str> =
+        files.lines().filter_map(|file| file.split("/src/").next()).collect();
+    assert!(!folders.is_empty(), "no crate has {text}");
+    let manifest =
+        |folder: &str| std::fs::read_to_string(root.join(folder).join("Cargo.toml")).unwrap();
+    folders.into_iter().map(|folder| (folder.to_owned(), manifest(folder))).collect()
+}
+
+#[test]
+fn every_crate_with_unit_tests_runs_them() {
+    for (folder, manifest) in crates_with("#[cfg(test)]") {
+        let library = manifest.split("\n\n").find(|table| table.starts_with("[lib]"));
+        assert!(!library.is_some_and(|table| table.contains("\ntest = false")), "{folder}");
+    }
+}
+
 #[test]
 fn every_crate_with_debug_assertions_runs_them() {
-    let read = |path: &str| std::fs::read_to_string(tools::workspace_root().join(path)).unwrap();
-    let mut git = Command::new("git");
-    git.current_dir(tools::workspace_root()).args([
-        "grep",
-        "-l",
-        "debug_assert",
-        "--",
-        "crates/*.rs",
-    ]);
-    let files = String::from_utf8(git.output().unwrap().stdout).unwrap();
-    assert!(!files.is_empty());
-    let profiles = read("Cargo.toml");
-    for file in files.lines() {
-        let folder = file.split("/src/").next().unwrap().split("/tests/").next().unwrap();
-        let manifest = read(&format!("{folder}/Cargo.toml"));
+    let profiles = include_str!("../../Cargo.toml");
+    for (folder, manifest) in crates_with("debug_assert") {
         let row = format!("{} = ", manifest.split('"').nth(1).unwrap());
         let is_on = |line: &str| line.starts_with(&row) && line.contains("debug-assertions = true");
-        assert!(profiles.lines().any(is_on), "{file}: see `[profile.dev]` in Cargo.toml");
+        assert!(profiles.lines().any(is_on), "{folder}: see `[profile.dev]` in Cargo.toml");
     }
 }

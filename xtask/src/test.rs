@@ -180,7 +180,7 @@ impl Plan {
         let mut tools: Vec<Tool> =
             self.parts.iter().flat_map(|part| self.tools_of(*part)).collect();
         // The test runner brings a wasm-bindgen for Trunk too.
-        tools.sort_by_key(|tool| *tool != Tool::WasmTestRunner);
+        tools.sort_by_key(|tool| *tool != Tool::WasmBindgenCli);
         tools
     }
 
@@ -205,10 +205,10 @@ impl Plan {
                 [Build::Release.tools(), &others].concat()
             }
             (Part::Library, _) => {
-                let others = [Tool::WasmTestRunner, Tool::Node, Tool::NpmPackages, Tool::Chromium];
+                let others = [Tool::WasmBindgenCli, Tool::Node, Tool::NpmPackages, Tool::Chromium];
                 [Build::Release.tools(), &others].concat()
             }
-            (Part::Wasm, _) => vec![Tool::WasmTarget, Tool::WasmTestRunner, Tool::Chromium],
+            (Part::Wasm, _) => vec![Tool::WasmTarget, Tool::WasmBindgenCli, Tool::Chromium],
             (Part::Page, is_long) => {
                 let browsers: &[Tool] =
                     if is_long { &[Tool::Firefox, Tool::WebKit, Tool::ChineseFont] } else { &[] };

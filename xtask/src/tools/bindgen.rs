@@ -57,7 +57,7 @@ pub(super) fn install_for_trunk() -> Result<(), Failure> {
 
 fn download() -> bool {
     let root = pinned::root_for(PROGRAMS[0]);
-    Tool::WasmTestRunner.is_downloaded(release::wasm_bindgen(VERSION), &PROGRAMS, &root)
+    Tool::WasmBindgenCli.is_downloaded(release::wasm_bindgen(VERSION), &PROGRAMS, &root)
 }
 
 fn cache() -> Result<PathBuf, Failure> {

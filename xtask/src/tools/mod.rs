@@ -63,8 +63,8 @@ pub(crate) enum Tool {
     WasmTarget,
     /// Only for Trunk.
     WasmBindgen,
-    /// Includes the real wasm-bindgen.
-    WasmTestRunner,
+    /// The real program, with its test runner.
+    WasmBindgenCli,
     Trunk,
     YewFmt,
     MdBook,
@@ -143,7 +143,7 @@ impl Tool {
         match self {
             Tool::WasmTarget => "the Rust target wasm32-unknown-unknown".to_owned(),
             Tool::WasmBindgen => format!("wasm-bindgen {WASM_BINDGEN}"),
-            Tool::WasmTestRunner => format!("wasm-bindgen {WASM_BINDGEN} with its test runner"),
+            Tool::WasmBindgenCli => format!("wasm-bindgen {WASM_BINDGEN} with its test runner"),
             Tool::Trunk => format!("Trunk {TRUNK}"),
             Tool::YewFmt => format!("yew-fmt {YEW_FMT}"),
             Tool::MdBook => format!("mdBook {}", mdbook::VERSION),
@@ -182,7 +182,7 @@ impl Tool {
             Tool::YewFmt => "about a minute, compiled",
             Tool::Gungraun => "about 3 minutes, compiled",
             Tool::WasmBindgen => "seconds; a minute if it must be compiled",
-            Tool::WasmTestRunner | Tool::MdBook => "seconds; 2 minutes if it must be compiled",
+            Tool::WasmBindgenCli | Tool::MdBook => "seconds; 2 minutes if it must be compiled",
             Tool::Trunk => "seconds; 3 minutes if it must be compiled",
             Tool::Node => "by hand",
             Tool::Chromium
@@ -205,7 +205,7 @@ impl Tool {
                 })
             }
             Tool::WasmBindgen => bindgen::is_there_for_trunk(),
-            Tool::WasmTestRunner => bindgen::is_on_path(),
+            Tool::WasmBindgenCli => bindgen::is_on_path(),
             Tool::Gungraun => {
                 let pinned = format!("gungraun-runner {GUNGRAUN}");
                 process::output_of("gungraun-runner", &["--version"]) == Some(pinned)
@@ -264,7 +264,7 @@ impl Tool {
                 process::run("rustup", &["target", "add", "wasm32-unknown-unknown"])
             }
             Tool::WasmBindgen => bindgen::install_for_trunk(),
-            Tool::WasmTestRunner => bindgen::install(),
+            Tool::WasmBindgenCli => bindgen::install(),
             Tool::Trunk => self.install_trunk(),
             Tool::YewFmt => cargo_install(
                 &["yew-fmt", "--version", YEW_FMT, "--locked"],
@@ -344,7 +344,7 @@ impl Tool {
     fn by_hand(self) -> String {
         match self {
             Tool::WasmTarget => "rustup target add wasm32-unknown-unknown".to_owned(),
-            Tool::WasmBindgen | Tool::WasmTestRunner => format!(
+            Tool::WasmBindgen | Tool::WasmBindgenCli => format!(
                 "cargo install wasm-bindgen-cli --version {WASM_BINDGEN} --no-default-features"
             ),
             Tool::Trunk => {

@@ -93,10 +93,7 @@ fn damage(state: &str, log: &mut Vec<u8>, last: usize) {
 }
 
 pub(super) fn sample(engine: &str, state: &str) -> Directory {
-    let file = Dropped::new(
-        web_protocol::directory::SAMPLES,
-        std::fs::read(SAMPLES).expect("it is there"),
-    );
+    let file = Dropped::new(directory::SAMPLES, std::fs::read(SAMPLES).expect("it is there"));
     Directory::open("samples", vec![file], &format!("{engine}-{state}/")).expect("it opens")
 }
 

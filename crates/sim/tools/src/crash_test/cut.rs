@@ -28,7 +28,7 @@ const SAMPLES: [Survivors; 8] = [
 
 /// Which unsynced writes survive a power cut.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Cut {
+pub enum Cut {
     /// The same rule applies to all servers. Its random choices come from this seed.
     Alike(Survivors, u32),
     /// The set of writes that survive on each server, one bit each.
@@ -39,11 +39,13 @@ pub(super) enum Cut {
 pub(super) type Unsynced = Vec<(Node, u64)>;
 
 impl Cut {
-    pub(super) const LOST: Cut = Cut::Alike(Survivors::Nothing, 0);
-    pub(super) const KEPT: Cut = Cut::Alike(Survivors::Everything, 0);
+    /// No write survives.
+    pub const LOST: Cut = Cut::Alike(Survivors::Nothing, 0);
+    /// Every write survives.
+    pub const KEPT: Cut = Cut::Alike(Survivors::Everything, 0);
 
     /// Lists every subset of the writes. Returns `None` if there are too many writes.
-    pub(super) fn subsets(unsynced: &Unsynced) -> Option<Vec<Cut>> {
+    pub fn subsets(unsynced: &Unsynced) -> Option<Vec<Cut>> {
         let total = Some(unsynced.iter().map(|(_, count)| count).sum::<u64>())
             .filter(|total| *total <= FEW_WRITES)?;
         let split = |mut bits: u32| {
@@ -132,20 +134,5 @@ impl Cut {
                 hit.into_iter().map(|node| (Target::Node(node), self.survivors(node))).collect()
             }
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn subsets_split_the_writes_among_the_servers() {
-        let on = |first, second| Cut::Subset(vec![(Node(1), first), (Node(2), second)]);
-        let all = Cut::subsets(&vec![(Node(1), 2), (Node(2), 1)]);
-        let between = [on(1, 0), on(2, 0), on(3, 0), on(0, 1), on(1, 1), on(2, 1)];
-        assert_eq!(all, Some([&[Cut::LOST][..], &between, &[Cut::KEPT]].concat()));
-        assert_eq!(Cut::subsets(&vec![(Node(1), 0)]), Some(vec![Cut::LOST]));
-        assert_eq!(Cut::subsets(&vec![(Node(1), 3), (Node(2), 2)]), None);
     }
 }

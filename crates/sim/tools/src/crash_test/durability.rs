@@ -112,7 +112,7 @@ fn name_of(path: &str) -> &str {
 }
 
 /// Drops the zeros that pad the numbers in a file name.
-fn shortened(name: &str) -> String {
+pub fn shortened(name: &str) -> String {
     let part = |part: &str| match part.strip_prefix("0000") {
         Some(rest) => {
             let (number, extension) = rest.split_at(rest.find('.').unwrap_or(rest.len()));
@@ -121,16 +121,4 @@ fn shortened(name: &str) -> String {
         None => part.to_owned(),
     };
     name.split('-').map(part).collect::<Vec<_>>().join("-")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn file_names_lose_only_their_padding() {
-        assert_eq!(shortened("0000000000000000-000000000000006e.wal"), "…0-…6e.wal");
-        assert_eq!(shortened("0000000000000100.snap.db"), "…100.snap.db");
-        assert_eq!(shortened("log.100000001"), "log.100000001");
-    }
 }

@@ -46,7 +46,7 @@ use sim::view::{CellId, Claim, CrashGrid, CrashMode, CrashOptions, CrashRow};
 use sim::world::World;
 
 use self::control::Control;
-use self::cut::{Cut, Unsynced};
+use self::cut::Unsynced;
 pub use self::differences::{Calls, DIFFERENCES, Difference};
 use self::row::Row;
 pub use self::run::Run;
@@ -54,6 +54,9 @@ pub use self::subject::{Subject, is_offered, purpose_of};
 use self::survey::{Point, Survey};
 use self::trial::{Failure, Finding};
 use self::words::Words;
+// Public for the tests in `sim/world/tests`.
+#[doc(hidden)]
+pub use self::{cut::Cut, durability::shortened as short_file_name};
 
 /// The most crash points that are tested. An action with more gets an evenly spaced sample.
 pub const POINTS_MAX: usize = 500;

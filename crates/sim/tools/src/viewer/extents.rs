@@ -27,7 +27,7 @@ pub(super) fn of_all(caches: &mut Caches, world: &World) -> Vec<Extents> {
 }
 
 /// Joins the oldest runs. A conflict's run stays apart, so that it is not drawn wider than it is.
-fn fold(own: &mut Extents) {
+pub fn fold(own: &mut Extents) {
     let agreed = own.log.partition_point(|run| own.conflict.is_none_or(|first| run.last < first));
     let last = own.log.len().saturating_sub(RUNS_MAX).min(agreed.saturating_sub(1));
     if last > 0 {
@@ -45,7 +45,7 @@ fn fold(own: &mut Extents) {
 }
 
 /// Splits ascending positions at their gaps, without visiting them all. Returns the first and last of each run.
-pub(super) fn runs(count: usize, position: &dyn Fn(usize) -> u64) -> Vec<(u64, u64)> {
+pub fn runs(count: usize, position: &dyn Fn(usize) -> u64) -> Vec<(u64, u64)> {
     let (mut runs, mut start) = (Vec::new(), 0);
     while start < count {
         let first = position(start);
@@ -68,30 +68,4 @@ pub(super) fn runs(count: usize, position: &dyn Fn(usize) -> u64) -> Vec<(u64, u
 pub(super) fn in_file(name: &str, runs: Vec<(u64, u64)>) -> Vec<FileRun> {
     let run = |(first, last)| FileRun { first, last, name: name.to_owned(), files: 1 };
     runs.into_iter().map(run).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_gap_ends_a_run() {
-        let positions = [1, 2, 3, 7, 9, 10];
-        assert_eq!(runs(positions.len(), &|at| positions[at]), [(1, 3), (7, 7), (9, 10)]);
-        assert_eq!(runs(0, &|at| positions[at]), []);
-    }
-
-    #[test]
-    fn folding_keeps_every_entry_and_the_start_of_a_conflict() {
-        let log = (1..=20).map(|at| TermRun { first: at, last: at, terms: (at, at) }).collect();
-        let mut own = Extents { log, ..Extents::default() };
-        let mut conflicting = Extents { conflict: Some(5), ..own.clone() };
-        fold(&mut own);
-        fold(&mut conflicting);
-        assert_eq!(
-            (own.log.len(), own.log[0]),
-            (8, TermRun { first: 1, last: 13, terms: (1, 13) })
-        );
-        assert_eq!((conflicting.log[0].last, conflicting.log[1].first), (4, 5));
-    }
 }

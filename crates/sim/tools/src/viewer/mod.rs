@@ -9,7 +9,9 @@ mod clients;
 mod diagram;
 mod engine;
 pub mod etcd;
-mod extents;
+// Public for the tests in `sim/world/tests`.
+#[doc(hidden)]
+pub mod extents;
 pub(crate) mod flips;
 mod log_files;
 mod messages;

@@ -21,7 +21,9 @@ mod files;
 mod meter;
 mod stored;
 mod table;
-mod track;
+// Public for the tests in `sim/world/tests`.
+#[doc(hidden)]
+pub mod track;
 
 use ordered::SharedList;
 use serde::{Deserialize, Serialize};

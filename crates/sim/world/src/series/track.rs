@@ -10,13 +10,13 @@ use ordered::SharedList;
 use crate::view::{Metric, Sample, Sizes};
 
 /// The newest period is thinned when it has this many samples. It needs at most two for each metric, and four more.
-const OPEN_MAX: usize = 4 * Metric::COUNT;
+pub const OPEN_MAX: usize = 4 * Metric::COUNT;
 /// Samples are shared in blocks of this many, because each change to a shared list needs atomic instructions.
 const BLOCK: usize = 16;
 
 /// Invariant: `recent` has between 1 and [`BLOCK`] samples of ended periods, unless no period has ended.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Track {
+pub struct Track {
     /// The oldest samples.
     blocks: SharedList<Arc<[Sample]>>,
     /// The other samples of the periods that have ended, and then the newest period's samples.
@@ -29,7 +29,7 @@ pub(super) struct Track {
 
 impl Track {
     /// Returns a track with exactly these samples, which are in time order.
-    pub(super) fn of(samples: &[Sample], period_ns: u64) -> Track {
+    pub fn of(samples: &[Sample], period_ns: u64) -> Track {
         let Some(last) = samples.last() else { return Track::default() };
         let start_ns = last.at_ns / period_ns * period_ns;
         let ended = samples.partition_point(|sample| sample.at_ns < start_ns);
@@ -44,7 +44,7 @@ impl Track {
         track
     }
 
-    pub(super) fn len(&self) -> usize {
+    pub fn len(&self) -> usize {
         self.blocks.len() * BLOCK + self.recent.len()
     }
 
@@ -52,7 +52,7 @@ impl Track {
         self.recent.last()
     }
 
-    pub(super) fn iter(&self) -> impl Iterator<Item = &Sample> {
+    pub fn iter(&self) -> impl Iterator<Item = &Sample> {
         self.blocks.iter().flat_map(|block| block.iter()).chain(&self.recent)
     }
 
@@ -65,7 +65,7 @@ impl Track {
 
     /// Adds a sample, and returns how many earlier samples were dropped.
     #[inline]
-    pub(super) fn push(&mut self, sample: &Sample, period_ns: u64) -> usize {
+    pub fn push(&mut self, sample: &Sample, period_ns: u64) -> usize {
         let mut dropped = 0;
         if sample.at_ns >= self.open_until_ns {
             dropped = thin(&mut self.recent, self.open_from);
@@ -116,7 +116,7 @@ fn thin(samples: &mut Vec<Sample>, from: usize) -> usize {
 }
 
 /// Returns one bit for each sample of a period, which is set if it is kept. `earlier` is the sample before them.
-fn extremes(samples: &[Sample], earlier: Option<&Sample>) -> u64 {
+pub fn extremes(samples: &[Sample], earlier: Option<&Sample>) -> u64 {
     let last_bit = 1 << (samples.len() - 1);
     let mut falls = Falls::default();
     let mut first_down = 0;
@@ -198,64 +198,3 @@ impl Falls {
 
 const _: () = assert!(OPEN_MAX <= u64::BITS as usize, "`extremes` has one bit for each sample");
 const _: () = assert!(Metric::COUNT <= u32::BITS as usize, "`Falls` has one bit for each metric");
-
-#[cfg(test)]
-mod tests {
-    use proptest::prelude::*;
-
-    use super::*;
-
-    /// The rule of this module, without its shortcuts.
-    fn plainly_kept(samples: &[Sample], earlier: Option<&Sample>) -> Vec<usize> {
-        let now = |at: usize| samples[at].sizes;
-        let before = |at: usize| if at == 0 { earlier?.sizes } else { now(at - 1) };
-        let all = 0..samples.len();
-        let mut kept = vec![samples.len() - 1];
-        kept.extend(all.clone().find(|at| before(*at).is_some() && now(*at).is_none()));
-        kept.extend(all.clone().rfind(|at| before(*at).is_none() && now(*at).is_some()));
-        for metric in 0..Metric::COUNT {
-            let value = |sizes: Option<Sizes>| sizes.map(|sizes| sizes.0[metric]);
-            let falls = all.clone().filter(|at| value(now(*at)) < value(before(*at)));
-            let peaks = falls.clone().filter(|at| *at > 0 && value(before(*at)) > Some(0));
-            kept.extend(peaks.rev().max_by_key(|at| value(before(*at))).map(|at| at - 1));
-            kept.extend(falls.filter(|at| now(*at).is_some()).min_by_key(|at| value(now(*at))));
-        }
-        all.filter(|at| kept.contains(at)).collect()
-    }
-
-    fn sample() -> impl Strategy<Value = Sample> {
-        let sizes = proptest::array::uniform3(0..4_u64).prop_map(|[first, middle, last]| {
-            let mut sizes = Sizes::default();
-            sizes[Metric::WalBytes] = first;
-            sizes[Metric::LagEntries] = middle;
-            sizes[Metric::DataBytes] = last;
-            sizes
-        });
-        proptest::option::weighted(0.9, sizes).prop_map(|sizes| Sample { at_ns: 0, sizes })
-    }
-
-    proptest! {
-        #[test]
-        fn a_period_keeps_its_extremes_and_nothing_else(
-            samples in proptest::collection::vec(sample(), 1..=OPEN_MAX),
-            earlier in proptest::option::of(sample()),
-        ) {
-            let bits = extremes(&samples, earlier.as_ref());
-            let kept: Vec<usize> = (0..samples.len()).filter(|at| bits >> at & 1 == 1).collect();
-            prop_assert_eq!(kept, plainly_kept(&samples, earlier.as_ref()));
-        }
-
-        #[test]
-        fn a_track_is_restored_exactly(samples in proptest::collection::vec(sample(), 0..400)) {
-            let mut track = Track::default();
-            let mut len = 0;
-            for (at_ns, sample) in (0..).zip(samples) {
-                len += 1;
-                len -= track.push(&Sample { at_ns, ..sample }, 70);
-            }
-            let stored: Vec<Sample> = track.iter().copied().collect();
-            prop_assert_eq!((stored.len(), track.len()), (len, len));
-            prop_assert_eq!(Track::of(&stored, 70), track);
-        }
-    }
-}

@@ -4,6 +4,7 @@ mod actions;
 mod cases;
 mod disk_operations;
 mod mistakes;
+mod parts;
 
 use sim::view::{CrashGrid, CrashMode, CrashOptions, CrashVerdict};
 use sim::{Node, Scenario, World};

@@ -2,9 +2,10 @@
 
 use etcd_datadir::DataDir;
 use sim::engine::etcd::DATA_DIR;
-use sim::view::{Extents, Query, StorageChange};
+use sim::view::{Extents, Query, StorageChange, TermRun};
 use sim::{Node, World};
 use sim_tools::viewer::Viewer;
+use sim_tools::viewer::extents::{fold, runs};
 
 use crate::support::{run_for, typed, world};
 
@@ -126,4 +127,22 @@ fn an_old_zookeeper_leader_diverges_until_it_follows_the_next() {
     let all = extents(&world);
     assert!(all.iter().all(|own| own.conflict.is_none() && own.lack.is_none()), "{all:?}");
     assert!(all[old.index()].log.iter().all(|run| !(run.first..=run.last).contains(&first)));
+}
+
+#[test]
+fn a_gap_ends_a_run() {
+    let positions = [1, 2, 3, 7, 9, 10];
+    assert_eq!(runs(positions.len(), &|at| positions[at]), [(1, 3), (7, 7), (9, 10)]);
+    assert_eq!(runs(0, &|at| positions[at]), []);
+}
+
+#[test]
+fn folding_keeps_every_entry_and_the_start_of_a_conflict() {
+    let log = (1..=20).map(|at| TermRun { first: at, last: at, terms: (at, at) }).collect();
+    let mut own = Extents { log, ..Extents::default() };
+    let mut conflicting = Extents { conflict: Some(5), ..own.clone() };
+    fold(&mut own);
+    fold(&mut conflicting);
+    assert_eq!((own.log.len(), own.log[0]), (8, TermRun { first: 1, last: 13, terms: (1, 13) }));
+    assert_eq!((conflicting.log[0].last, conflicting.log[1].first), (4, 5));
 }

@@ -24,7 +24,7 @@ fn opened_as(page: Page, kind: RunKind, opening: Opening) -> Page {
         .after(PageEvent::Worker(Event::Opened(opening)))
 }
 
-fn at_note(page: Page, number: u32) -> Page {
+fn at_story_note(page: Page, number: u32) -> Page {
     let look = HighlightView {
         panel: "wal".into(),
         node: Node(3),
@@ -58,7 +58,7 @@ fn the_file_of_lab_keeps_its_address_until_another_run_opens() {
     let loading = visit("#file").after(PageEvent::Loading(Origin::File, 0));
     let file = begun(loading, RunKind::Scenario).after(PageEvent::Loaded);
     assert_eq!(place(&file), (Layout::Workbench, Some("#file".into())));
-    let story = at_note(file.clone(), 0);
+    let story = at_story_note(file.clone(), 0);
     assert_eq!(place(&story), (Layout::Story, Some("#file".into())));
     assert_eq!(place(&story.after(PageEvent::Go(Layout::Workbench))), place(&file));
     for (kind, other) in
@@ -93,12 +93,12 @@ fn the_address_of_a_story_keeps_its_note_until_the_run_is_there() {
     let origin = Origin::Story("split".into());
     let page = visit("#split/3").after(PageEvent::Loading(origin, 3));
     let page = begun(page, RunKind::Scenario).after(PageEvent::Loaded);
-    let page = at_note(page, 0);
+    let page = at_story_note(page, 0);
     assert_eq!(
         (place(&page), page.story.has_arrived()),
         ((Layout::Story, Some("#split/3".into())), false)
     );
-    let page = at_note(page, 3);
+    let page = at_story_note(page, 3);
     assert!(page.story.has_arrived());
     assert_eq!(
         (page.selected, page.inspected.tab, page.inspected.entry),
@@ -111,16 +111,16 @@ fn the_address_of_a_story_keeps_its_note_until_the_run_is_there() {
 #[test]
 fn story_address_after_the_last_note_opens_the_last_note() {
     let page = visit("#split/99").after(PageEvent::Loading(Origin::Story("split".into()), 99));
-    let page = at_note(begun(page, RunKind::Scenario).after(PageEvent::Loaded), 0);
+    let page = at_story_note(begun(page, RunKind::Scenario).after(PageEvent::Loaded), 0);
     let last = page.narration().unwrap().of;
-    let page = at_note(page, last);
+    let page = at_story_note(page, last);
     assert!(page.story.has_arrived());
     assert_eq!(place(&page), (Layout::Story, Some(format!("#split/{last}"))));
 }
 
 #[test]
 fn story_that_is_loading_shows_nothing_of_the_previous_run() {
-    let finished = at_note(visit("#split"), 4);
+    let finished = at_story_note(visit("#split"), 4);
     let page = finished.after(PageEvent::Loading(Origin::Story("next".into()), 4));
     let page = begun(page, RunKind::Scenario).after(PageEvent::Loaded);
     assert!(page.scene.is_none() && page.narration().is_none());
@@ -161,7 +161,7 @@ fn a_link_restores_the_screen_of_its_sender() {
         .after(PageEvent::Select(Node(1)))
         .after(PageEvent::Show(Panel::Keys));
     let screen = sender.after(PageEvent::Drawer(Some(Drawer::Console))).screen();
-    let page = at_note(opened(visit("#s1=x"), link(&screen)), 2);
+    let page = at_story_note(opened(visit("#s1=x"), link(&screen)), 2);
     assert_eq!(place(&page), (Layout::Story, None));
     assert_eq!(
         (page.selected, page.inspected.tab, page.drawer),
@@ -171,7 +171,7 @@ fn a_link_restores_the_screen_of_its_sender() {
 
 #[test]
 fn a_link_of_an_earlier_release_or_with_a_strange_screen_opens() {
-    assert_eq!(place(&at_note(opened(visit("#s1=x"), link("")), 2)), (Layout::Story, None));
+    assert_eq!(place(&at_story_note(opened(visit("#s1=x"), link("")), 2)), (Layout::Story, None));
     for screen in
         ["", "story", "workbench", "workbench n0 sessions x", "workbench n99", "theatre n1"]
     {
