@@ -31,6 +31,7 @@ pub(crate) struct Worker {
 impl Worker {
     /// Creates the worker that the next mounted page takes.
     pub(crate) fn new(scenario: &str) -> Worker {
+        sim_repair::install();
         let inbox = Array::new();
         let post = Function::new_with_args("inbox", CONNECT).call1(&JsValue::NULL, &inbox);
         let post = post.expect("the script runs").into();

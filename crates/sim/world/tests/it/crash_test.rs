@@ -13,6 +13,7 @@ use sim_tools::crash_test::{CrashTest, POINTS_MAX, Run, Subject};
 const WRITE: &str = "cluster etcd nodes=1\n2s put pet cat\n3s put pet dog\n";
 
 fn begin(text: &str, options: &CrashOptions) -> CrashTest {
+    sim_repair::install();
     let subject = Subject::of_scenario(&Scenario::parse(text).unwrap(), None).unwrap();
     CrashTest::new(subject, options).unwrap_or_else(|why| panic!("{why}\n{text}"))
 }

@@ -238,7 +238,7 @@ fn a_broken_promise_names_the_entry_its_request_and_where_it_was_written() {
 /// it.
 #[test]
 fn a_broken_promise_of_membership_names_the_change_and_where_it_was_written() {
-    for (id, first) in [("snapshot-without-configuration", 4), ("removed-server-campaigns", 2)] {
+    for (id, first) in [("snapshot-without-configuration", 21), ("removed-server-campaigns", 2)] {
         let broken = shown_by(id, first);
         assert!(broken.index > 0 && !broken.records.is_empty(), "{broken:?}");
     }
@@ -258,7 +258,7 @@ fn every_bug_that_chaos_shows_within_a_few_seeds_breaks_the_promise_named_for_it
         ("read-before-commit", 382),
         ("lease-read", 22),
         ("local-read", 2),
-        ("snapshot-without-configuration", 4),
+        ("snapshot-without-configuration", 21),
         ("index-apart-from-data", 1),
         ("cut-at-any-damage", 4),
         ("snapshot-name-not-synced", 1),

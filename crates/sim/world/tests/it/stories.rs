@@ -3,7 +3,9 @@
 mod claims;
 mod course;
 
+use std::collections::BTreeMap;
 use std::path::Path;
+use std::sync::{Mutex, OnceLock};
 
 use sim::scenario::{
     Action, Cue, Expected, Line, Question, Remark, Runs, Statement, is_translation,
@@ -73,8 +75,15 @@ fn remarks(scenario: &Scenario) -> impl Iterator<Item = (&Cue, &Remark)> {
     })
 }
 
-/// Plays a story and returns the notes that it reaches.
-pub(crate) fn play(scenario: &Scenario) -> Vec<Note> {
+/// Returns the notes that a story reaches. Six tests read every lesson, so each story is played only once.
+pub(crate) fn play(scenario: &Scenario) -> &'static [Note] {
+    static PLAYED: Mutex<BTreeMap<String, &OnceLock<Vec<Note>>>> = Mutex::new(BTreeMap::new());
+    let empty = || &*Box::leak(Box::default());
+    let notes = *PLAYED.lock().unwrap().entry(scenario.to_string()).or_insert_with(empty);
+    notes.get_or_init(|| reached_notes(scenario))
+}
+
+fn reached_notes(scenario: &Scenario) -> Vec<Note> {
     let (mut timeline, mut viewer) = (Timeline::new(World::of_scenario(scenario)), Viewer::new());
     let (mut notes, mut when) = (Vec::new(), &Vec::new());
     for (number, (cue, remark)) in (1..).zip(remarks(scenario)) {
@@ -188,7 +197,7 @@ fn every_note_is_reached_and_true_of_its_view() {
                 wrong.push(format!("{name}: note {} of {of} is not reached", notes.len() + 1));
             }
             let mut last_ns = None;
-            for (number, note) in (1..).zip(&notes) {
+            for (number, note) in (1..).zip(notes) {
                 let mut faults = faults_of(note);
                 // The web app finds a note by its time.
                 if last_ns.replace(note.view.cluster.now_ns) == last_ns {

@@ -35,7 +35,11 @@ impl Story {
         let told = |story: &Story| story.world().narration().unwrap();
         while !told(self).text.contains(words) {
             assert!(told(self).number < told(self).of, "no later note says {words:?}");
+            let next = told(self).number as usize + 1;
             self.0.step().unwrap();
+            while self.world().is_before_note(next) {
+                self.0.step().unwrap();
+            }
         }
         let look = told(self).look.unwrap();
         let query =

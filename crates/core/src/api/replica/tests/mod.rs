@@ -124,9 +124,12 @@ fn power_cut_at_each_disk_operation_of_a_recovery_loses_nothing() {
 
 #[test]
 fn each_ordering_bug_fails() {
-    for bug in [Bug::SendBeforeSave, Bug::ApplyBeforeSave, Bug::RestoreBeforeSnapshot] {
+    // Each search starts at the seed that last found its bug.
+    for (bug, first) in
+        [(Bug::SendBeforeSave, 49), (Bug::ApplyBeforeSave, 0), (Bug::RestoreBeforeSnapshot, 0)]
+    {
         let failure =
-            (0..200).find_map(|seed| run(seed, Faults::All, |it| it.bug = Some(bug)).err());
+            (first..200).find_map(|seed| run(seed, Faults::All, |it| it.bug = Some(bug)).err());
         println!("{bug:?}: {}", failure.unwrap_or_else(|| panic!("no seed finds {bug:?}")));
     }
 }

@@ -55,8 +55,11 @@ fn lesson_about_storage_asks_a_question_and_ends_with_a_task() {
     ];
     for (name, scenario) in chapters.into_iter().flat_map(|chapter| &lessons[chapter]) {
         assert!(remarks(scenario).any(|(_, remark)| matches!(remark, Remark::Ask(_))), "{name}");
-        let last = versions(scenario.clone()).last().map(play).and_then(|mut notes| notes.pop());
-        assert!(last.and_then(|note| note.view.cluster.narration?.task).is_some(), "{name}");
+        let last = versions(scenario.clone()).last().map(play).and_then(<[Note]>::last);
+        assert!(
+            last.and_then(|note| note.view.cluster.narration.clone()?.task).is_some(),
+            "{name}"
+        );
     }
 }
 
@@ -181,7 +184,8 @@ fn clauses_open_a_record_and_a_later_word_does_not_hide_the_cluster() {
             "cluster etcd\n1s look wal n1 {clause} note a\n2s word cluster note b\n"
         ))
     };
-    let first = play(&story("open-record 0 16").unwrap()).remove(0).view.cluster.narration.unwrap();
+    let first =
+        play(&story("open-record 0 16").unwrap())[0].view.cluster.narration.clone().unwrap();
     assert_eq!((first.staging.record, first.staging.hide), (Some((0, 16)), Vec::new()));
     for clause in
         ["open-record", "open-record 0", "open-record -1 0", "open-record 0 18446744073709551616"]

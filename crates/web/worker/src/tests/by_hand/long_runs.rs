@@ -13,19 +13,25 @@ use crate::playback::Limits;
 const LONG: &str = "cluster etcd nodes=3 seed=1\n2s put a 1\n3s load put rate=100/s for=20s\n10s get a\n\
     24s put b 1\n25s get b\n";
 
-/// Returns the time from which an edit of a run that has played replays, and its result.
-fn edited(text: &str, change: StepChange, played_ns: u64) -> (Option<u64>, Timeline) {
-    let scenario = Scenario::parse(text).expect("well-formed");
-    let mut timeline = Timeline::new(World::of_scenario(&scenario));
-    while Wanted::Time(played_ns).is_ahead_of(timeline.shown()) {
+/// Returns a run of [`LONG`] that has played until a time.
+fn played(until_ns: u64) -> Timeline {
+    let mut timeline =
+        Timeline::new(World::of_scenario(&Scenario::parse(LONG).expect("well-formed")));
+    while Wanted::Time(until_ns).is_ahead_of(timeline.shown()) {
         timeline.step();
     }
+    timeline
+}
+
+/// Returns the time from which an edit of such a run replays, and its result.
+fn edited(timeline: &Timeline, change: StepChange) -> (Option<u64>, Timeline) {
+    let scenario = Scenario::parse(LONG).expect("well-formed");
     let groups = Groups::default();
     let mut steps = Steps::default();
-    steps.update(&timeline, &groups, &[]);
+    steps.update(timeline, &groups, &[]);
     let edit = Edit::new(&steps, change).expect("the step exists");
     let what_if =
-        WhatIf::new((&timeline, &steps), (scenario, 0), &groups, &Commentary::default(), edit);
+        WhatIf::new((timeline, &steps), (scenario, 0), &groups, &Commentary::default(), edit);
     let mut what_if = what_if.expect("the run has all its lines");
     while !what_if.advance().expect("the edit is possible") {}
     (what_if.skipped_ns(), what_if.finish().0)
@@ -34,6 +40,7 @@ fn edited(text: &str, change: StepChange, played_ns: u64) -> (Option<u64>, Timel
 #[test]
 fn an_edit_starts_at_a_checkpoint_before_it_and_equals_a_replay_from_the_start() {
     let commands = |step, line: &str| StepChange::Commands(step, vec![line.to_owned()]);
+    let [finished, not_begun] = [30 * SECOND_NS, 0].map(played);
     for (change, from_seconds) in [
         (commands(3, "put b 2"), 20..24),
         (commands(2, "del a"), 7..10),
@@ -42,8 +49,8 @@ fn an_edit_starts_at_a_checkpoint_before_it_and_equals_a_replay_from_the_start()
         (StepChange::Insert(3, "crash n1".to_owned()), 20..24),
         (StepChange::LeaveOut(4), 20..24),
     ] {
-        let (skipped_ns, quick) = edited(LONG, change.clone(), 30 * SECOND_NS);
-        let (not_skipped, whole) = edited(LONG, change.clone(), 0);
+        let (skipped_ns, quick) = edited(&finished, change.clone());
+        let (not_skipped, whole) = edited(&not_begun, change.clone());
         let skipped = skipped_ns.expect("it starts at a checkpoint") / SECOND_NS;
         assert!(
             from_seconds.contains(&skipped) && not_skipped.is_none(),
@@ -54,7 +61,7 @@ fn an_edit_starts_at_a_checkpoint_before_it_and_equals_a_replay_from_the_start()
         assert_eq!(result(&quick), result(&whole), "{change:?}");
     }
     let setting = StepChange::Setting("snapshot-count=500".to_owned());
-    assert_eq!(edited(LONG, setting, 30 * SECOND_NS).0, None);
+    assert_eq!(edited(&finished, setting).0, None);
 }
 
 #[test]
