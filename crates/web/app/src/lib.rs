@@ -1,12 +1,13 @@
-//! The web app. This package has only the entry points of its four WebAssembly programs:
+//! The web app, which is four WebAssembly programs:
 //!
 //! ```text
-//! page ─┬ postcard ──→ worker      the world, its clock, and the redo log in IndexedDB; more copies run searches
-//!       ├ postcard ──→ directory viewer      reads one data directory and never modifies it
-//!       └ postcard ──→ decoder     shows the Kubernetes objects in that directory, if it has any
+//! page ─┬ postcard ──→ worker            the world, its clock, and the redo log in IndexedDB; more copies run searches
+//!       ├ postcard ──→ directory_viewer  reads one data directory and never modifies it
+//!       └ postcard ──→ decoder           shows the Kubernetes objects in that directory, if it has any
 //! ```
 //!
-//! Their code is in the crates [`web_page`], [`web_worker`], [`web_directory_viewer`] and [`web_decoder`].
+//! Their code is in the crates next to this one, which has only the entry points of the page and the worker. The other
+//! two are in `directory-app`, so that the first build need not wait for them.
 //!
 //! The page never blocks on the simulation. It sends a command and renders the newest frame that it has received. The
 //! worker withholds any reply or frame that acknowledges a write until that write is in IndexedDB, so closing the tab
