@@ -1,4 +1,4 @@
-// Tests the page that `cargo xtask serve` shows during the first build. Routes play the part of xtask and of Trunk.
+// Tests what `cargo xtask serve` shows during the first build. Routes play the part of xtask and of Trunk.
 
 import { readFile } from "node:fs/promises";
 import { inWindow } from "./harness.mjs";
@@ -24,9 +24,31 @@ async function followsTheBuild(context, address) {
   await page.waitForURL(/#compaction/);
 }
 
+async function getsItsLaterParts(context, address) {
+  const [page, notice] = [await context.newPage(), await readFile("www/later.html", "utf8")];
+  await page.route(address, async (route) => {
+    const response = await route.fetch();
+    const body = (await response.text()).replace(/<meta name="directory_viewer"[^>]*>/, "");
+    await route.fulfill({ response, body });
+  });
+  await page.goto(`${address}#directory`);
+  await page.getByRole("button", { name: "Healthy" }).first().click();
+  await page.getByRole("alert").getByText("the directory viewer is still being built").waitFor();
+
+  const manual = `${address}docs/README.html`;
+  await page.route(manual, (route) => route.fulfill({ contentType: "text/html", body: notice }), { times: 1 });
+  await page.goto(manual);
+  await page.getByRole("heading", { name: "This page is still being built" }).waitFor();
+  await page.locator("#mdbook-sidebar").waitFor();
+}
+
 export const building = [
   {
     claim: "the build page follows the build, and then opens the chosen lesson",
     test: ({ address }) => inWindow((context) => followsTheBuild(context, address)),
+  },
+  {
+    claim: "the first build says that its later parts are still being built, and the manual opens by itself",
+    test: ({ address }) => inWindow((context) => getsItsLaterParts(context, address)),
   },
 ];
