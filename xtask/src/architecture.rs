@@ -32,7 +32,7 @@ fn packages() -> Vec<Value> {
         .unwrap()
 }
 
-/// Returns a package's dependencies, without those of its tests and its build script.
+/// Returns what a package's own code depends on, apart from its tests and its build script.
 fn normal(package: &Value) -> impl Iterator<Item = &Value> {
     package["dependencies"].as_array().unwrap().iter().filter(|one| one["kind"].is_null())
 }

@@ -44,6 +44,7 @@ impl Track {
         track
     }
 
+    #[expect(clippy::len_without_is_empty, reason = "no caller needs it")]
     pub fn len(&self) -> usize {
         self.blocks.len() * BLOCK + self.recent.len()
     }

@@ -64,7 +64,7 @@ pub(crate) struct ViewModel {
     pub(crate) clients: Rc<ClientsView>,
     /// The story's text.
     pub(crate) narration: Option<Rc<NarrationView>>,
-    /// The notes on the steps, as the stops of a story.
+    /// The notes on the steps, in the form of a story's notes.
     pub(crate) notes: Option<Rc<NarrationView>>,
     pub(crate) heading: Rc<Heading>,
     /// The attempt, if the run is a challenge.

@@ -1,4 +1,4 @@
-//! Relates the notes on the steps to the displayed moment, and tells them like those of a story.
+//! Relates the notes on the steps to the displayed moment, and tells them like a story's notes.
 //!
 //! Several notes can be at one moment, each with its picture. The one that the user has gone to last is shown.
 
