@@ -1,7 +1,7 @@
 //! The decoder, which shows the Kubernetes objects in an etcd data directory or snapshot.
 //!
-//! It runs in its own worker, which starts only if the directory viewer finds Kubernetes data. It opens the same files as the
-//! directory viewer, so the objects appear while the directory viewer is still verifying.
+//! It runs in its own worker, which starts only if the directory viewer finds Kubernetes data. It opens the same files
+//! as the directory viewer, so the objects appear while the directory viewer is still verifying.
 //!
 //! The decoder keeps the state of its three tabs and lays them out as [`web_protocol::element::Element`]s. The page only draws these,
 //! so a first visit downloads little code for them. The value of a Secret stays in the worker until the user reveals it

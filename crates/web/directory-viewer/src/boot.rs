@@ -27,7 +27,8 @@ const RESTORED: Text = text!("The snapshot was restored as by `etcdctl snapshot 
 const ALONE: Text = text!(
     "This server boots from your files, alone, with the defaults of ZooKeeper 3.8. The clients of its sessions are not here, so these expire, and their ephemeral nodes go. To share this run, save it as a file."
 );
-/// The simulated ZooKeeper's data directory. It is duplicated here because the directory viewer is built without that engine.
+/// The simulated ZooKeeper's data directory. It is duplicated here because the directory viewer is built without that
+/// engine.
 const ZOOKEEPER_DIR: &str = "/var/lib/zookeeper/version-2";
 
 /// A directory and what is known of its member.

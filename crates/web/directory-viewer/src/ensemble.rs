@@ -12,7 +12,8 @@ use zookeeper::server::quorum::{Members, ServerId};
 use zookeeper::tree::CONFIG;
 use zookeeper_datadir::{DataDir, Inspection};
 
-/// The simulator's maximum ensemble size. It is duplicated here because the directory viewer is built without that engine.
+/// The simulator's maximum ensemble size. It is duplicated here because the directory viewer is built without that
+/// engine.
 pub(super) const SERVERS_MAX: usize = 25;
 const EPOCHS: [&str; 3] = ["acceptedEpoch", "currentEpoch", "currentEpoch.tmp"];
 const LAST_WORDS: Text = text!(

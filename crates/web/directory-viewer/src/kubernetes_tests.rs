@@ -1,5 +1,5 @@
-//! Tests what the directory viewer adds for Kubernetes clusters: masked Secrets, several members, and edited exports. Files from
-//! real servers are reference data.
+//! Tests what the directory viewer adds for Kubernetes clusters: masked Secrets, several members, and edited exports.
+//! Files from real servers are reference data.
 
 use files::DataFile;
 use files::report::NoteKind;

@@ -21,8 +21,8 @@
 //! | `shell`, `file` | messaging and file access (browser only) |
 //!
 //! Everything except the shell works on plain data. Long lists are returned in windows, and bytes in pieces of at most
-//! 4 KiB. Only a repaired or exported file is returned whole, as a browser `File`. The directory viewer never modifies its input,
-//! and no input may make it panic.
+//! 4 KiB. Only a repaired or exported file is returned whole, as a browser `File`. The directory viewer never modifies
+//! its input, and no input may make it panic.
 
 pub mod boot;
 mod diagnosis;

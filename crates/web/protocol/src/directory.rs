@@ -1,12 +1,12 @@
 //! The messages between the UI and the directory viewer.
 //!
-//! The UI first sends the array `["open", name, [[path, file], …], folder]`. The directory viewer reads the `File`s on demand.
-//! The UI then sends each [`Question`] as a postcard-encoded `Uint8Array`.
+//! The UI first sends the array `["open", name, [[path, file], …], folder]`. The directory viewer reads the `File`s on
+//! demand. The UI then sends each [`Question`] as a postcard-encoded `Uint8Array`.
 //!
-//! The directory viewer answers every message in order with one [`DirectoryReply`], postcard-encoded in a transferred `ArrayBuffer`. The
-//! answer to `open` is an array of that buffer and the inspection report, a plain object equal to the output of
-//! `quorarium inspect --json` with 64-bit integers as `BigInt`. A repaired or exported `File` is attached in the same
-//! way. The string [`KUBERNETES`] may precede the answer to `open`.
+//! The directory viewer answers every message in order with one [`DirectoryReply`], postcard-encoded in a transferred
+//! `ArrayBuffer`. The answer to `open` is an array of that buffer and the inspection report, a plain object equal to
+//! the output of `quorarium inspect --json` with 64-bit integers as `BigInt`. A repaired or exported `File` is attached
+//! in the same way. The string [`KUBERNETES`] may precede the answer to `open`.
 
 use files::report::{Fact, Note, Overview, Piece};
 use phrase::Phrase;

@@ -104,7 +104,8 @@ pub(crate) struct Kubernetes {
 /// The directory that is open.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct Directory {
-    /// Has only the name while the directory viewer is still inspecting files whose Kubernetes objects are already shown.
+    /// Has only the name while the directory viewer is still inspecting files whose Kubernetes objects are already
+    /// shown.
     pub(crate) description: Rc<Description>,
     pub(crate) kubernetes: Option<Rc<Kubernetes>>,
     /// The selected tab.

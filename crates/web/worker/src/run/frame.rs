@@ -284,8 +284,9 @@ pub fn story_note(text: &str, number: u32) -> Result<Answer, Refusal> {
     let at_ns = run.shown().note_ns(number as usize);
     let note = at_ns.and_then(|at_ns| run.shown().narrate(at_ns));
     let note = note.ok_or_else(|| say!("the story does not reach note {number}"))?;
-    let node = note.look.as_ref().map(|look| look.node);
-    let query = Query { node, has_storage: true, stage: note.staging.stage, ..Query::default() };
+    let server = note.look.as_ref().map(|look| look.node);
+    let query =
+        Query { node: server, has_storage: true, stage: note.staging.stage, ..Query::default() };
     let mut view = Viewer::new().view(run.shown(), &query);
     view.cluster.narration = Some(note);
     Ok(Answer::View(Box::new(view)))

@@ -178,15 +178,17 @@ pub(super) fn one_run(
 
 /// Draws a dot for each note, above the word that the note has introduced.
 pub(super) fn notes(actions: &Actions, story: &Story, narration: &NarrationView) -> Html {
-    let note = |note: u32| {
-        let onclick = actions.clicking(move |actions| go::go(actions, note, false));
-        let word = narration.words.get(note as usize - 1).and_then(Option::as_ref);
+    let numbered_dot = |number: u32| {
+        let onclick = actions.clicking(move |actions| go::go(actions, number, false));
+        let word = narration.words.get(number as usize - 1).and_then(Option::as_ref);
         let word = word.map(|(word, sentence)| words::introduced(word, sentence));
-        let is_current = note == story.note && !(story.is_between && story.has_arrived());
-        dot((note <= story.note, is_current), words::note(note), word, onclick)
+        let is_current = number == story.note && !(story.is_between && story.has_arrived());
+        dot((number <= story.note, is_current), words::note(number), word, onclick)
     };
     html! {
-        <ol class="way" aria-label={words::NOTES.spoken()}>{ for (1..=narration.of).map(note) }</ol>
+        <ol class="way" aria-label={words::NOTES.spoken()}>
+            { for (1..=narration.of).map(numbered_dot) }
+        </ol>
     }
 }
 
