@@ -157,7 +157,7 @@ mod tests {
     fn a_program_that_is_not_there_does_not_weigh_nothing() {
         let mut files = site(9_000);
         files[2] = ("directory_viewer.js", 9);
-        assert!(verdict(&files).unwrap_err().contains("no reader"));
+        assert!(verdict(&files).unwrap_err().contains("no directory_viewer"));
     }
 
     #[test]

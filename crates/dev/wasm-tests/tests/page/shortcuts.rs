@@ -15,17 +15,21 @@ fn every_key_has_one_action() {
     for key in ["Tab", "Enter", "F5", "a", "Shift", "0", "12", "PageDown"] {
         assert_eq!(actions_of_key(key)[0], None, "{key} is left to the browser");
     }
-    assert_eq!(actions_of_key("c"), [Some("Crash".to_owned()), None]);
+    assert_eq!(actions_of_key("c"), [Some("Crash".to_owned()), None], "a story ignores faults");
 }
 
 #[wasm_bindgen_test]
 fn the_help_lists_every_key_that_a_button_shows_and_puts_related_ones_together() {
     let lines = help_lines();
-    assert_eq!(lines[2], (vec![",", "."], "go one event back or forward".to_owned()));
-    assert_eq!(lines.len(), 18);
+    assert_eq!(lines[2], (vec![",", "."], "go one event back or forward".to_owned()), "one line");
+    assert_eq!(lines.len(), 18, "{lines:?}");
 }
 
 #[wasm_bindgen_test]
 fn without_a_picture_nothing_is_done_to_servers() {
-    assert_eq!(actions_without_a_run(), ["Console", "Help", "Close", "Share"]);
+    assert_eq!(
+        actions_without_a_run(),
+        ["Console", "Help", "Close", "Share"],
+        "before the first frame"
+    );
 }

@@ -133,7 +133,7 @@ fn send(actions: &Actions, tab: Tab, event: &Event, controls: &str) {
     let control: HtmlInputElement = control.unchecked_into();
     match (control.get_attribute(ACTION), control.files().as_ref().and_then(files::selection)) {
         (Some(action), None) => {
-            actions.directory_viewer().decode(tab, &action, &control.value().into())
+            actions.directory_viewer().decode(tab, &action, &control.value().into());
         }
         (Some(action), Some((_, files))) => {
             actions.directory_viewer().decode(tab, &action, &files[0].1);

@@ -93,7 +93,7 @@ fn buttons(actions: &Actions, directory: &Directory, diagnosis: &Diagnosis) -> V
     let note = |text: Text| within("span", "quiet", text);
     let mut buttons = if diagnosis.needs_export {
         let export = actions.clicking(|actions| {
-            actions.directory_viewer().dispatch(ReadingEvent::Look(Look::Export))
+            actions.directory_viewer().dispatch(ReadingEvent::Look(Look::Export));
         });
         vec![button(PRIMARY, words::EXPORT_WITH_DELTAS, export)]
     } else if diagnosis.needs_repair {
