@@ -30,7 +30,9 @@ use crate::{Failure, process};
 const GUNGRAUN: &str = "0.20.2";
 const YEW_FMT: &str = "0.6.3";
 const TRUNK: &str = "0.22.1";
-/// conda-forge can be a release behind, and compiling Trunk takes longer than the web app.
+/// Compiling 0.22 takes as long as the web app, because it has a JavaScript compiler and cannot omit TLS.
+const TRUNK_COMPILED: &str = "0.21.14";
+/// conda-forge can be a release behind too.
 const TRUNK_LINES: [&str; 2] = ["trunk 0.21.", "trunk 0.22."];
 const TRUNK_ON_CONDA: &str = "trunk>=0.21.14,<0.23";
 /// The release that the proof against a real API server expects.
@@ -144,7 +146,7 @@ impl Tool {
             Tool::WasmTarget => "the Rust target wasm32-unknown-unknown".to_owned(),
             Tool::WasmBindgen => format!("wasm-bindgen {WASM_BINDGEN}"),
             Tool::WasmBindgenCli => format!("wasm-bindgen {WASM_BINDGEN} with its test runner"),
-            Tool::Trunk => format!("Trunk {TRUNK}"),
+            Tool::Trunk => "Trunk".to_owned(),
             Tool::YewFmt => format!("yew-fmt {YEW_FMT}"),
             Tool::MdBook => format!("mdBook {}", mdbook::VERSION),
             Tool::Node => format!("Node.js {NODE_MAJOR_MIN} or later"),
@@ -316,7 +318,7 @@ impl Tool {
         }
         // Without TLS, Trunk cannot download tools, but our own download has already failed or is disabled.
         cargo_install(
-            &["trunk", "--version", TRUNK, "--locked", "--no-default-features"],
+            &["trunk", "--version", TRUNK_COMPILED, "--locked", "--no-default-features"],
             &[],
             &root,
         )
