@@ -80,24 +80,20 @@ pub(crate) fn name_by_content(folder: &Path, files: &[File]) -> Result<(), Failu
     Ok(())
 }
 
-/// Replaces Trunk's hash in `page-HASH.js` and `page-HASH_bg.wasm` with a hash of both final files. Only the document
-/// needs the new names, because www/start.js passes the module's address to the script.
+/// Replaces Trunk's hashes in `page-HASH.js` and `page-HASH_bg.wasm` with those of the final files. Only the document needs
+/// the new names, because www/start.js passes the module's address to the script.
 fn rehash_page(folder: &Path) -> Result<(), Failure> {
-    const ENDINGS: [&str; 2] = [".js", "_bg.wasm"];
-    let names =
-        fs::read_dir(folder)?.filter_map(|entry| entry.ok()?.file_name().into_string().ok());
-    let mut stems = names.filter_map(|name| Some(name.strip_suffix("_bg.wasm")?.to_owned()));
-    let old = stems.find(|stem| stem.starts_with("page-")).ok_or("Trunk has built no page")?;
-    let mut content = Vec::new();
-    for ending in ENDINGS {
-        content.extend(fs::read(folder.join(format!("{old}{ending}")))?);
+    let mut document = fs::read_to_string(folder.join(DOCUMENT))?;
+    for ending in [".js", "_bg.wasm"] {
+        let mut names =
+            fs::read_dir(folder)?.filter_map(|entry| entry.ok()?.file_name().into_string().ok());
+        let old = names.find(|name| name.starts_with("page-") && name.ends_with(ending));
+        let old = old.ok_or("Trunk has built no page")?;
+        let new = format!("page-{:016x}{ending}", hash(&fs::read(folder.join(&old))?));
+        fs::rename(folder.join(&old), folder.join(&new))?;
+        document = document.replace(&old, &new);
     }
-    let new = format!("page-{:016x}", hash(&content));
-    for ending in ENDINGS {
-        fs::rename(folder.join(format!("{old}{ending}")), folder.join(format!("{new}{ending}")))?;
-    }
-    let document = fs::read_to_string(folder.join(DOCUMENT))?;
-    Ok(fs::write(folder.join(DOCUMENT), document.replace(&old, &new))?)
+    Ok(fs::write(folder.join(DOCUMENT), document)?)
 }
 
 /// Returns whether a name contains a hash. Trunk's hashes have up to 16 hex digits.
@@ -122,8 +118,8 @@ fn hash(content: &[u8]) -> u64 {
 mod tests {
     use super::*;
 
-    /// The names that Trunk gives the page's files, whatever wasm-bindgen and wasm-opt make of them.
-    const PAGE: [&str; 2] = ["page-5b36e73684c078fa.js", "page-5b36e73684c078fa_bg.wasm"];
+    /// The names that Trunk gives the page's files, whatever wasm-opt makes of them. Only 0.21 uses one hash for both.
+    const PAGE: [&str; 2] = ["page-28c7d83ce1223cd1.js", "page-5b36e73684c078fa_bg.wasm"];
 
     /// Returns the names in the document of a site in which only one file has content.
     fn site(folder: &Path, file: &str, code: &str) -> Vec<String> {
