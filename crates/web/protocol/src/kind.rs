@@ -21,7 +21,7 @@ use crate::directory::Backup;
 pub enum Source {
     /// A scenario, which is paused at its start, or a link, which is paused at its point in time.
     Text(String),
-    /// The session file that comes [with](crate::pack_with_file) the command. If its disks come from opened data
+    /// The session file that comes with the command. If its disks come from opened data
     /// directories, the run starts paused.
     File(Option<Booted>),
     /// Copies of the user's files, for a rehearsal in the terminal.

@@ -4,7 +4,7 @@
 //! The UI sends a [`Command`] in an [`Envelope`], and the worker sends an [`Event`], each as a postcard-encoded
 //! `Uint8Array`. A [`Frame`], the view of the world that panels render, is large, so it is sent as a transferred
 //! `ArrayBuffer`. No other message is an `ArrayBuffer`. A saved cluster's file can be larger still, so it travels as a
-//! `Blob` [beside](pack_with_file) its command or reply.
+//! `Blob` beside its command or reply.
 //!
 //! The ordering rules are:
 //!

@@ -123,7 +123,7 @@ pub enum Request {
     Keep,
     /// Answers when everything shown as acknowledged is in IndexedDB.
     Flushed,
-    /// Asks for the current session as a file, which comes [with](crate::pack_with_file) the reply.
+    /// Asks for the current session as a file, which comes with the reply.
     Save,
     /// Answers `Sessions`.
     Sessions,

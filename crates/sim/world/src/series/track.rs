@@ -14,7 +14,7 @@ pub const OPEN_MAX: usize = 4 * Metric::COUNT;
 /// Samples are shared in blocks of this many, because each change to a shared list needs atomic instructions.
 const BLOCK: usize = 16;
 
-/// Invariant: `recent` has between 1 and [`BLOCK`] samples of ended periods, unless no period has ended.
+/// Invariant: `recent` has between 1 and `BLOCK` samples of ended periods, unless no period has ended.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Track {
     /// The oldest samples.
