@@ -25,7 +25,8 @@ async function followsTheBuild(context, address) {
 }
 
 async function getsItsLaterParts(context, address) {
-  const [page, notice] = [await context.newPage(), await readFile("www/later.html", "utf8")];
+  const page = await context.newPage();
+  const notice = await readFile("www/later.html", "utf8");
   await page.route(address, async (route) => {
     const response = await route.fetch();
     const body = (await response.text()).replace(/<meta name="directory_viewer"[^>]*>/, "");

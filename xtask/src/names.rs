@@ -80,8 +80,8 @@ pub(crate) fn name_by_content(folder: &Path, files: &[File]) -> Result<(), Failu
     Ok(())
 }
 
-/// Replaces Trunk's hashes in `page-HASH.js` and `page-HASH_bg.wasm` with those of the final files. Only the document needs
-/// the new names, because www/start.js passes the module's address to the script.
+/// Replaces Trunk's hashes in `page-HASH.js` and `page-HASH_bg.wasm` with hashes of the final files. Only the document
+/// needs the new names, because www/start.js passes the module's address to the script.
 fn rehash_page(folder: &Path) -> Result<(), Failure> {
     let mut document = fs::read_to_string(folder.join(DOCUMENT))?;
     for ending in [".js", "_bg.wasm"] {

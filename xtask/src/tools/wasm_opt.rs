@@ -21,7 +21,8 @@ pub(crate) fn wasm_opt() -> Option<String> {
 }
 
 pub(super) fn install() -> Result<(), Failure> {
-    let (url, folder) = (release::binaryen(VERSION).filter(|_| release::may_download()), cache()?);
+    let url = release::binaryen(VERSION).filter(|_| release::may_download());
+    let folder = cache()?;
     let download = |url: String| release::install_whole(&url, &folder);
     if url.is_some_and(|url| Tool::WasmOpt.works_from("its release", download(url))) {
         return Ok(());
