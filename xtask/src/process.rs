@@ -72,7 +72,8 @@ fn prepare(command: &mut Command) {
     forget_package(command);
     compiler::wrap(command);
     if command.get_envs().all(|(name, _)| name != "PATH") {
-        command.env("PATH", tools::search_path());
+        let is_trunk = command.get_program() == "trunk";
+        command.env("PATH", if is_trunk { tools::path_for_trunk() } else { tools::search_path() });
     }
 }
 
@@ -107,6 +108,17 @@ fn cannot_start(program: &str, error: &std::io::Error) -> Failure {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_trunk_finds_our_wasm_bindgen_first() {
+        let finds = |program| {
+            let command = command(program);
+            let path = command.get_envs().find(|(name, _)| *name == "PATH").unwrap().1.unwrap();
+            let first = std::env::split_paths(path).next().unwrap();
+            first.file_name().unwrap().to_string_lossy().starts_with("wasm-bindgen-")
+        };
+        assert_eq!(["trunk", "cargo"].map(finds), [true, false]);
+    }
 
     #[test]
     fn no_color_reaches_trunk_in_a_form_that_it_accepts() {

@@ -14,6 +14,10 @@ fn main() -> Result<(), Box<dyn Error>> {
     bindgen.typescript(true).omit_default_module_path(false);
     for argument in std::env::args().skip(1) {
         match argument.split_once('=').unwrap_or((&argument, "")) {
+            ("--version", "") => {
+                println!("wasm-bindgen {}", wasm_bindgen_shared::version());
+                return Ok(());
+            }
             ("--target", "bundler") => bindgen.bundler(true)?,
             ("--target", "deno") => bindgen.deno(true)?,
             ("--target", "no-modules") => bindgen.no_modules(true)?,

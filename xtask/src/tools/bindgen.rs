@@ -60,7 +60,7 @@ fn download() -> bool {
     Tool::WasmBindgenCli.is_downloaded(release::wasm_bindgen(VERSION), &PROGRAMS, &root)
 }
 
-fn cache() -> Result<PathBuf, Failure> {
+pub(super) fn cache() -> Result<PathBuf, Failure> {
     trunk_cache(&format!("wasm-bindgen-{VERSION}"))
 }
 

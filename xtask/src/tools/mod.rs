@@ -473,6 +473,14 @@ pub(crate) fn path_for_tests() -> Result<OsString, Failure> {
     )?)
 }
 
+/// Returns `PATH` for Trunk, which starts with our tools in its cache. With `--offline`, Trunk does not look there itself.
+pub(crate) fn path_for_trunk() -> OsString {
+    let path = search_path();
+    let cached = [bindgen::cache(), wasm_opt::cache().map(|folder| folder.join("bin"))];
+    let folders = cached.into_iter().flatten().chain(std::env::split_paths(&path));
+    std::env::join_paths(folders).unwrap_or(path)
+}
+
 fn install_packages(packages: &[&str]) -> Result<(), Failure> {
     if on_path("apt-get").is_none() {
         return Err("installing a system package needs apt-get".into());

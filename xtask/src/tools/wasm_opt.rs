@@ -37,7 +37,7 @@ pub(super) fn by_hand() -> String {
     format!("npm install --global --prefix {} binaryen@{VERSION}", prefix.display())
 }
 
-fn cache() -> Result<PathBuf, Failure> {
+pub(super) fn cache() -> Result<PathBuf, Failure> {
     trunk_cache(&format!("wasm-opt-version_{VERSION}"))
 }
 
