@@ -9,6 +9,7 @@
 //! restart. Each branch has its curves, so that they need no replay. Earlier releases wrote only the first part, or
 //! two.
 
+use bytes::Bytes;
 use disk::{Disk, PageKey};
 use phrase::{Phrase, say};
 use serde::{Deserialize, Serialize};
@@ -47,7 +48,8 @@ struct Image {
 #[derive(Serialize, Deserialize)]
 struct DiskImage {
     metadata: Vec<u8>,
-    pages: Vec<(PageKey, Vec<u8>)>,
+    /// Serde would copy a `Vec<u8>` byte by byte. The stored form is the same.
+    pages: Vec<(PageKey, Bytes)>,
 }
 
 /// Encodes the other branches, and returns those whose disks do not fit.
@@ -166,8 +168,7 @@ impl Image {
     }
 
     fn into_world(self) -> Option<World> {
-        let disks =
-            self.disks.into_iter().map(|disk| Disk::import(&disk.metadata, disk.pages).ok());
+        let disks = self.disks.into_iter().map(DiskImage::into_disk);
         let mut world =
             World::resume(Head::decode(&self.head).ok()?, disks.collect::<Option<_>>()?).ok()?;
         remember(&mut world, &self.actions.join("\n"));
@@ -179,6 +180,12 @@ impl Image {
 impl DiskImage {
     fn of(disk: &Disk) -> DiskImage {
         let pages = disk.pages().into_iter().filter_map(|key| Some((key, disk.export_page(key)?)));
+        let pages = pages.map(|(key, page)| (key, page.into()));
         DiskImage { metadata: disk.export_metadata(), pages: pages.collect() }
+    }
+
+    fn into_disk(self) -> Option<Disk> {
+        let pages = self.pages.into_iter().map(|(key, page)| (key, page.into()));
+        Disk::import(&self.metadata, pages).ok()
     }
 }
