@@ -107,17 +107,22 @@ fn cannot_start(program: &str, error: &std::io::Error) -> Failure {
 
 #[cfg(test)]
 mod tests {
+    use std::env::split_paths;
+    use std::path::PathBuf;
+
     use super::*;
 
     #[test]
-    fn only_trunk_finds_our_wasm_bindgen_first() {
-        let finds = |program| {
+    fn only_trunk_searches_its_cache_and_does_so_last() {
+        let added = |program| -> Vec<PathBuf> {
             let command = command(program);
             let path = command.get_envs().find(|(name, _)| *name == "PATH").unwrap().1.unwrap();
-            let first = std::env::split_paths(path).next().unwrap();
-            first.file_name().unwrap().to_string_lossy().starts_with("wasm-bindgen-")
+            split_paths(path).skip(split_paths(&tools::search_path()).count()).collect()
         };
-        assert_eq!(["trunk", "cargo"].map(finds), [true, false]);
+        let [bindgen, wasm_opt] = added("trunk").try_into().unwrap();
+        assert!(bindgen.to_string_lossy().contains("wasm-bindgen-"), "{bindgen:?}");
+        assert!(wasm_opt.to_string_lossy().contains("wasm-opt-"), "{wasm_opt:?}");
+        assert_eq!(added("cargo").len(), 0);
     }
 
     #[test]

@@ -473,11 +473,12 @@ pub(crate) fn path_for_tests() -> Result<OsString, Failure> {
     )?)
 }
 
-/// Returns `PATH` for Trunk, which starts with our tools in its cache. With `--offline`, Trunk does not look there itself.
+/// Returns `PATH` for Trunk, which ignores its cache with `--offline`. Our tools in that cache come last, because the real
+/// wasm-bindgen is faster than ours.
 pub(crate) fn path_for_trunk() -> OsString {
     let path = search_path();
     let cached = [bindgen::cache(), wasm_opt::cache().map(|folder| folder.join("bin"))];
-    let folders = cached.into_iter().flatten().chain(std::env::split_paths(&path));
+    let folders = std::env::split_paths(&path).chain(cached.into_iter().flatten());
     std::env::join_paths(folders).unwrap_or(path)
 }
 
