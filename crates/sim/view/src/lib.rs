@@ -18,7 +18,6 @@ mod diagram;
 mod disk_files;
 mod ensemble;
 pub mod exercise;
-mod extents;
 mod external;
 mod history;
 mod logs;
@@ -66,13 +65,12 @@ pub use disk_files::{
     WalRow, short_name,
 };
 pub use ensemble::{Remark, Sheet, SheetKind, ZabPhase};
-pub use extents::{Extents, FileRun, Lack, TermRun};
 pub use external::{ExternalClientView, LeaseView};
 pub use history::{
     ChangeView, CompactionEffect, CompactionPhase, CompactionView, KeyHistory, KeyIndexView,
     Lifeline, WatchCursor,
 };
-pub use logs::{Content, LogView};
+pub use logs::{Cargo, Content, Damage, Entries, EntryRun, LogView, Transit};
 pub use notes::{Heading, Look, Note, NoteText, one_line};
 pub use outcome::{StepOutcome, StepResult};
 pub use over_time::{CurvesView, Dashed, DashedView, Effect, OverTimeView, SteadyLoad};
@@ -125,8 +123,8 @@ pub struct View {
     pub card: Option<MessageCard>,
     /// The logs of all servers, if the query asked for them.
     pub logs: Vec<LogView>,
-    /// What each server has of the log, if the query asked for it.
-    pub extents: Vec<Extents>,
+    /// The messages in flight that those logs are drawn with.
+    pub transits: Vec<Transit>,
     /// The selected server's sizes through the run, if the user looks at them.
     pub over_time: Option<OverTimeView>,
     /// This run and the same run without its bugs, while a story compares them.
@@ -147,10 +145,10 @@ pub struct View {
 pub struct Query {
     /// The server, or `None` for only the cluster.
     pub node: Option<Node>,
-    /// Whether to include the logs of all servers or, for an ensemble, all tables.
+    /// Whether to include the logs of all servers.
     pub has_logs: bool,
-    /// Whether to include what each server has of the log.
-    pub has_extents: bool,
+    /// Whether to include the tables of an ensemble.
+    pub has_sheets: bool,
     /// Whether to include the recent messages.
     pub has_diagram: bool,
     /// The ID of the selected message.

@@ -27,10 +27,6 @@ pub struct StageView {
     pub places: Vec<Place>,
     /// Where the stage is told.
     pub scope: Scope,
-    /// Whether it belongs to an election or a partition, which the large cluster picture shows best.
-    pub needs_cluster: bool,
-    /// Whether its reason is a difference between the servers' logs, which their comparison shows best.
-    pub needs_comparison: bool,
 }
 
 /// A box in the picture of a server.
@@ -112,8 +108,6 @@ impl StageView {
             picture: Picture::Cluster,
             places: Vec::new(),
             scope: Scope::Everywhere,
-            needs_cluster: false,
-            needs_comparison: false,
         }
     }
 

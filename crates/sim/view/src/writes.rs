@@ -114,7 +114,6 @@ pub enum Color {
     Pink,
     Lime,
     Violet,
-    Red,
     Green,
     Slate,
 }
@@ -141,10 +140,10 @@ impl Color {
             "teal" | "cyan" => Color::Teal,
             "amber" | "yellow" | "orange" => Color::Amber,
             "blue" => Color::Blue,
-            "pink" => Color::Pink,
+            // Red itself marks conflicts and damage.
+            "pink" | "red" => Color::Pink,
             "lime" => Color::Lime,
             "violet" | "purple" => Color::Violet,
-            "red" => Color::Red,
             "green" => Color::Green,
             _ => return None,
         })

@@ -5,6 +5,7 @@ use std::rc::Rc;
 use phrase::Phrase;
 use yew::prelude::*;
 
+use crate::model::layout::Layout;
 use crate::actions::directory_viewer::importer;
 use crate::actions::files::use_drop;
 use crate::actions::language::{self, Language};
@@ -36,6 +37,7 @@ pub(crate) fn App(props: &Props) -> Html {
             draft::stored(),
         );
         page.selected_before_reload = browser::stored_server();
+        page.view_before_reload = browser::stored_view();
         page
     });
     let refused = page.dispatcher();
@@ -51,6 +53,7 @@ pub(crate) fn App(props: &Props) -> Html {
     crate::actions::use_shown_run(&actions);
     browser::use_theme(page.theme);
     browser::use_stored_server(page.selected.filter(|_| !page.in_memory()));
+    browser::use_stored_view(page.view().filter(|_| page.navigation.layout == Layout::Workbench));
     draft::use_other_tabs(&actions);
     keyboard::use_keyboard(&actions);
     navigation::use_address(&page, &actions);

@@ -15,7 +15,7 @@ const SAVED: &str = "cluster etcd nodes=1 seed=1 tick=20ms
 ";
 
 async fn opened(name: &str) -> Screen {
-    let mut screen = Screen::mount(SAVED, &[STAGES, SERVERS]).await;
+    let mut screen = Screen::inside(SAVED, &[STAGES, SERVERS]).await;
     screen.click(name).await;
     screen
 }
@@ -62,7 +62,7 @@ async fn a_record_of_real_traffic_masks_a_secret_until_it_is_revealed() {
 1s client 1 on n1 call KV/Put 'Cg8vYXBwL3NlY3JldHMvZGISB2h1bnRlcjI='
 2s end
 ";
-    let mut screen = Screen::mount(recording, &[STAGES, SERVERS]).await;
+    let mut screen = Screen::inside(recording, &[STAGES, SERVERS]).await;
     let fields = |screen: &Screen| screen.texts(".named-fields td").concat();
     screen.click("Write-ahead log").await;
     assert!(fields(&screen).contains("key /app/secrets/db, value (hidden)"), "{}", fields(&screen));

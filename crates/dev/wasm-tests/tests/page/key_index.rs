@@ -17,7 +17,7 @@ const RECREATED: &str = "cluster etcd nodes=1 seed=1 tick=20ms
 ";
 
 async fn opened(scenario: &str) -> Screen {
-    let mut screen = Screen::mount(scenario, &[CLIENT, STAGES, SERVERS]).await;
+    let mut screen = Screen::inside(scenario, &[CLIENT, STAGES, SERVERS]).await;
     screen.click("Key index").await;
     screen
 }
@@ -66,7 +66,7 @@ async fn a_restart_between_the_passes_resumes_the_job() {
 
 #[wasm_bindgen_test]
 async fn a_click_on_a_revision_of_the_overview_selects_that_revision() {
-    let mut screen = Screen::mount(RECREATED, &[SERVERS]).await;
+    let mut screen = Screen::inside(RECREATED, &[SERVERS]).await;
     screen.point("click", ".key-rows [data-last='6']").await;
     assert_eq!(revisions(&screen, "[aria-pressed=true]"), "6");
 }

@@ -5,7 +5,7 @@
 
 mod api;
 mod client;
-mod compare;
+mod cluster;
 mod disk_files;
 mod key_index;
 mod over_time;

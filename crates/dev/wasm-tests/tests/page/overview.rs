@@ -38,7 +38,7 @@ fn pairs<const N: usize>(pairs: [(&str, &str); N]) -> [(String, String); N] {
 
 #[wasm_bindgen_test]
 async fn the_markers_and_the_raised_box_follow_a_write() {
-    let mut screen = Screen::mount(ETCD, &[CLIENT, STAGES, SERVERS]).await;
+    let mut screen = Screen::inside(ETCD, &[CLIENT, STAGES, SERVERS]).await;
     screen.click("Write").await;
     screen.click("Written").await;
     assert_eq!(markers(&screen, ".memory-log"), pairs([("committed and applied 8", "8")]));
@@ -55,7 +55,7 @@ async fn the_markers_and_the_raised_box_follow_a_write() {
 async fn the_line_of_a_snapshot_is_after_its_entry() {
     let load = "load put key=k value=9B rate=1000/s count=40";
     let scenario = format!("{ETCD}\n1s {load}\n1.3s snapshot take n1\n1.5s {load}\n");
-    let screen = Screen::mount(&scenario, &[SERVERS]).await;
+    let screen = Screen::inside(&scenario, &[SERVERS]).await;
     assert_eq!(markers(&screen, ".logfile"), pairs([("snapshot at 48", "48")]));
     assert_eq!(
         screen.texts(".snapshots .newest > :is(.file-name, .note)"),
@@ -65,7 +65,7 @@ async fn the_line_of_a_snapshot_is_after_its_entry() {
 
 #[wasm_bindgen_test]
 async fn a_snapshot_that_the_wal_does_not_record_is_skipped() {
-    let mut screen = Screen::mount(ETCD, &[STAGES, SERVERS]).await;
+    let mut screen = Screen::inside(ETCD, &[STAGES, SERVERS]).await;
     screen.click("Snapshot").await;
     screen.click("Snapshot written").await;
     screen.click("Crash").await;
@@ -76,7 +76,7 @@ async fn a_snapshot_that_the_wal_does_not_record_is_skipped() {
 #[wasm_bindgen_test]
 async fn znodes_are_nested_and_stay_text() {
     let scenario = format!("{ZOOKEEPER}\n1s set -p /app/db/host alpha\n1.5s create /app/<b> <i>\n");
-    let screen = Screen::mount(&scenario, &[SERVERS]).await;
+    let screen = Screen::inside(&scenario, &[SERVERS]).await;
     let names =
         |depth| screen.texts(&format!(".znodes {} > .znode > code", "> ul > li ".repeat(depth)));
     assert_eq!([0, 1, 2, 3].map(|depth| names(depth).join(" ")), ["/", "app", "<b> db", "host"]);
@@ -85,7 +85,7 @@ async fn znodes_are_nested_and_stay_text() {
 
 #[wasm_bindgen_test]
 async fn a_transaction_goes_from_the_buffer_to_the_file() {
-    let mut screen = Screen::mount(ZOOKEEPER, &[CLIENT, STAGES, SERVERS]).await;
+    let mut screen = Screen::inside(ZOOKEEPER, &[CLIENT, STAGES, SERVERS]).await;
     screen.click("Write").await;
     for (stage, expected) in
         [("Appended", [1, 0, 0]), ("Written", [0, 1, 0]), ("Synced", [0, 0, 1])]
@@ -100,14 +100,14 @@ async fn a_transaction_goes_from_the_buffer_to_the_file() {
 #[wasm_bindgen_test]
 async fn the_chosen_byte_is_flipped_and_later_entries_are_gray() {
     let scenario = format!("{ETCD}\n1s put a cat\n1.2s put b dog\n");
-    let mut screen = Screen::mount(&scenario, &[SERVERS]).await;
+    let mut screen = Screen::inside(&scenario, &[SERVERS]).await;
     screen.point("click", ".logfile [data-last='9']").await;
     screen.click("All bytes").await;
     let byte = ".hex-row:nth-child(4) .bytes > :nth-child(2)";
     screen.point("click", byte).await;
     screen.click("Flip a bit here").await;
     assert_eq!(screen.texts(&format!("{byte}.flipped.picked")).len(), 1);
-    screen.click("Inside n1").await;
+    screen.click("Storage").await;
     assert_eq!(screen.texts(".logfile :is(.corrupt, .unreached code)"), ["corrupt", "b=dog"]);
 }
 
@@ -116,7 +116,7 @@ async fn each_file_is_above_its_own_entries() {
     let load = "load put key=k value=200B rate=500/s count=20";
     let cluster = "cluster etcd nodes=1 seed=1 tick=20ms segment=4KiB";
     let scenario = format!("{cluster}\n1s {load}\n1.2s snapshot take n1\n1.5s {load}\n");
-    let screen = Screen::mount(&scenario, &[SERVERS]).await;
+    let screen = Screen::inside(&scenario, &[SERVERS]).await;
     let cells = edges(&screen, ".logfile .file-row + .cells > div");
     let below = |edge: &u32| {
         let cell = cells.iter().position(|own| own == edge).expect("a file ends with a cell") + 1;
@@ -134,9 +134,9 @@ async fn each_file_is_above_its_own_entries() {
 async fn an_overwritten_entry_comes_before_the_entries_that_replace_it() {
     let scenario = "cluster etcd nodes=3 seed=1 tick=20ms\n0.8s isolate n1\n0.8s on n1 put pet cat\n\
         1.6s on n2 put pet dog\n1.7s heal\n";
-    let mut screen = Screen::mount(scenario, &[SERVERS]).await;
-    screen.click("Compare servers").await;
-    screen.click("n1").await;
+    let mut screen = Screen::inside(scenario, &[SERVERS]).await;
+    screen.click("Cluster").await;
+    screen.point("click", "[data-server=n1] .logs-who").await;
     screen.click("Inside n1").await;
     assert_eq!(screen.texts(".logfile .tile code"), ["pet=cat", "pet=dog"]);
     assert_eq!(screen.texts(".logfile .lost > i"), ["old entry 9"]);
@@ -144,10 +144,10 @@ async fn an_overwritten_entry_comes_before_the_entries_that_replace_it() {
 
 #[wasm_bindgen_test]
 async fn a_running_server_with_a_flipped_bit_in_its_database_offers_a_repair() {
-    let mut screen = Screen::mount(&format!("{ETCD}\n1s put a cat\n"), &[SERVERS]).await;
+    let mut screen = Screen::inside(&format!("{ETCD}\n1s put a cat\n"), &[SERVERS]).await;
     screen.point("click", ".database [data-last='2']").await;
     screen.click("Flip a bit here").await;
-    screen.click("Inside n1").await;
+    screen.click("Storage").await;
     assert_eq!(
         screen.texts(".database .damage > *"),
         ["A row of the bucket “key” has a flipped bit.", "Replace n1", "Repair n1"]
@@ -157,6 +157,6 @@ async fn a_running_server_with_a_flipped_bit_in_its_database_offers_a_repair() {
 #[wasm_bindgen_test]
 async fn only_an_ephemeral_znode_has_an_owner() {
     let scenario = format!("{ZOOKEEPER}\n1s create /free x\n1.5s create -e /own y\n");
-    let screen = Screen::mount(&scenario, &[SERVERS]).await;
+    let screen = Screen::inside(&scenario, &[SERVERS]).await;
     assert_eq!(screen.texts(".znode:has(.owner) > code"), ["own"]);
 }

@@ -17,7 +17,7 @@ fn cells(screen: &Screen, array: &str) -> String {
 }
 
 async fn opened(scenario: &str) -> Screen {
-    let mut screen = Screen::mount(scenario, &[CLIENT, STAGES, SERVERS]).await;
+    let mut screen = Screen::inside(scenario, &[CLIENT, STAGES, SERVERS]).await;
     screen.click("Raft log").await;
     screen
 }

@@ -47,6 +47,13 @@ impl Screen {
         screen
     }
 
+    /// The same, with the tab *Inside* open.
+    pub(crate) async fn inside(scenario: &str, fixtures: &'static [Fixture]) -> Screen {
+        let mut screen = Screen::mount(scenario, fixtures).await;
+        screen.point("click", "[role=tab][data-view=inside]").await;
+        screen
+    }
+
     /// Clicks the only visible, enabled button with this name.
     pub(crate) async fn click(&mut self, name: &str) {
         let found: Vec<_> = self.usable_buttons().filter(|it| name_of(it) == name).collect();

@@ -57,10 +57,10 @@ pub(super) const CLAUSES: [&str; 12] = [
 ];
 
 /// The parts of the pictures that `hide` and `show` accept.
-pub const PARTS: [&str; 23] = [
+pub const PARTS: [&str; 24] = [
     "client", "log", "leader", "majority", "commit", "timer", "term", "vote", "forecast",
     "raft-log", "WAL", "index", "batch", "database", "sentinel", "snapshot", "sizes", "names",
-    "cluster", "fields", "zxid", "replay", "writes",
+    "cluster", "fields", "zxid", "replay", "writes", "disk",
 ];
 
 /// The parts that `focus` accepts.

@@ -60,9 +60,10 @@ impl Holdings {
         let mut lost: Vec<(Node, u64, u64, String)> = Vec::new();
         for (place, (old, new)) in self.logs.iter().zip(&later.logs).enumerate() {
             for index in old.last().0.saturating_sub(NEWEST)..=old.last().0 {
-                if let (Some(term), Some(other), Some(Content::Command(Label::Put { key, value }))) =
-                    (old.term(index), new.term(index), old.content(index))
+                if let Some((term, other)) = old.term(index).zip(new.term(index))
                     && other != term
+                    && let Some(Content::Command(Label::Put { key, value })) =
+                        old.content(index, term)
                 {
                     lost.push((Node::at(place), index, term, format!("{key}={value}")));
                 }

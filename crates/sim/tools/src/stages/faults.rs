@@ -27,10 +27,7 @@ pub(super) fn injected(world: &World, fault: &Fault, node: Option<Node>) -> Opti
         );
         StageView::inside(node, StageName::BitFlipped, sentence)
     };
-    let needs_cluster =
-        matches!(fault, Fault::Isolate(_) | Fault::Partition(_) | Fault::Campaign(_));
-    let of_cluster =
-        |name, sentence| StageView { needs_cluster, ..StageView::of_cluster(node, name, sentence) };
+    let of_cluster = |name, sentence| StageView::of_cluster(node, name, sentence);
     Some(match fault {
         _ if has(|what| matches!(what, TraceEvent::Skipped(_))) => {
             of_cluster(StageName::Skipped, say!("{} cannot do that in its current state.", node?))

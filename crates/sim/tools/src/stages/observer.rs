@@ -309,7 +309,7 @@ impl Observer {
 
     /// Adds a server's stage if the action is about its topic.
     fn offer(&mut self, offered: Option<(Topic, StageView)>) {
-        let Some((topic, mut view)) = offered else { return };
+        let Some((topic, view)) = offered else { return };
         let joining = self.joining.as_ref().map(|joining| joining.node);
         let is_wanted = match topic {
             // An ensemble member finds the leader that is already there by an election of its own.
@@ -334,8 +334,6 @@ impl Observer {
             return;
         }
         self.end_startup();
-        view.needs_cluster = self.world.machines().len() > 1
-            && matches!(topic, Topic::Election(_) | Topic::Vote(..) | Topic::Refusal(_));
         let (Topic::Election(candidate) | Topic::Vote(_, candidate)) = topic else {
             return self.add_new([view]);
         };

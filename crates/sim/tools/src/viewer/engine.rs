@@ -5,10 +5,10 @@ use sim::check::Checks;
 use sim::engine::{Session, Settings};
 use sim::machine::Machine;
 use sim::scenario::ClusterSpec;
-use sim::view::{Extents, Inside, LogView, NodeView, Query, Stage};
+use sim::view::{Inside, NodeView, Query, Stage};
 
 use super::readers::Readers;
-use super::{etcd, snapshot_file, zookeeper};
+use super::{etcd, logs, snapshot_file, zookeeper};
 
 /// An engine's functions that build views.
 pub(super) struct Views {
@@ -20,12 +20,8 @@ pub(super) struct Views {
     pub(super) storage: Readers,
     /// The stages of a startup.
     pub(super) stages: &'static [Stage],
-    /// The outline of a server's log; `None` if servers have no common log.
-    pub(super) log: Option<Outline>,
-    /// Describes what a server has of the log.
-    pub(super) extents: fn(&mut Caches, &Checks, &Machine) -> Extents,
-    /// Notes how that differs from what the leader has.
-    pub(super) compare: fn(&mut Extents, &Extents),
+    /// Describes what the servers have of the log.
+    pub(super) logs: logs::Reader,
 }
 
 impl Views {
@@ -44,9 +40,6 @@ pub(crate) struct Caches {
     pub(crate) zookeeper: zookeeper::Cache,
     pub(super) snapshot_file: snapshot_file::Cache,
 }
-
-/// Outlines a log, with the contents of its newest entries and of one more.
-pub(crate) type Outline = fn(&mut Caches, &Checks, &Machine, Option<u64>) -> LogView;
 
 /// What an engine may read about the whole cluster when it builds a server's view.
 pub(crate) struct ClusterState<'a> {

@@ -9,13 +9,12 @@ mod clients;
 mod diagram;
 mod engine;
 pub mod etcd;
-// Public for the tests in `sim/world/tests`.
-#[doc(hidden)]
-pub mod extents;
 pub(crate) mod flips;
 mod log_files;
+mod logs;
 mod messages;
 pub(crate) mod readers;
+mod runs;
 mod server;
 mod snapshot_file;
 mod storage;
@@ -28,7 +27,7 @@ use sim::machine::{Machine, Power};
 use sim::trace::log_lines;
 use sim::view::timeline::BranchId;
 use sim::view::{
-    ClusterView, Condition, ExpectationView, InvariantView, LogView, NodeView, Query, SideView,
+    ClusterView, Condition, ExpectationView, InvariantView, NodeView, Query, SideView,
     View,
 };
 use sim::world::World;
@@ -83,9 +82,8 @@ impl Viewer {
             let summary = cluster.nodes[node.index()].clone();
             server::server(&mut self.caches, world, node, summary, query)
         });
-        let logs = if query.has_logs { self.logs(world, query.entry) } else { Vec::new() };
-        let extents =
-            if query.has_extents { extents::of_all(&mut self.caches, world) } else { Vec::new() };
+        let logs = query.has_logs.then(|| logs::of_all(&mut self.caches, world, query.entry));
+        let transits = query.has_logs.then(|| logs::transits(world));
         let trail = world.trails().changes().last().cloned();
         let writes = world.trails().followed(&|proposal| unwritten(world, proposal));
         let named = self.key.as_deref().or_else(|| {
@@ -111,8 +109,8 @@ impl Viewer {
             annotations,
             diagram,
             card,
-            logs,
-            extents,
+            logs: logs.unwrap_or_default(),
+            transits: transits.unwrap_or_default(),
             over_time: None,
             sides: Vec::new(),
             server,
@@ -132,11 +130,7 @@ impl Viewer {
             is_behind: false,
             annotations: annotations(world, &nodes, &writes, None, world.narration().is_some()),
             nodes,
-            logs: if Views::of(world.spec()).log.is_some() {
-                self.logs(world, None)
-            } else {
-                Vec::new()
-            },
+            logs: logs::of_all(&mut self.caches, world, None),
             operations: [operations.acknowledged, operations.failed, operations.unknown],
             broken: invariants(world)
                 .into_iter()
@@ -144,18 +138,6 @@ impl Viewer {
                 .map(|invariant| invariant.id)
                 .collect(),
         }
-    }
-
-    /// Summarizes all logs, with the contents of the newest entries and of `entry`.
-    /// The list of voters comes from the server with the highest applied index.
-    fn logs(&mut self, world: &World, entry: Option<u64>) -> Vec<LogView> {
-        let outline = Views::of(world.spec()).storage.log_end;
-        let voters = voters(world);
-        let log = |machine: &Machine| LogView {
-            is_voter: voters.contains(&machine.node()),
-            ..outline(&mut self.caches, world.checks(), machine, entry)
-        };
-        world.machines().iter().map(log).collect()
     }
 }
 

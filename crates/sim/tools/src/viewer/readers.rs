@@ -16,7 +16,7 @@ use sim::view::{
     WriteView,
 };
 
-use crate::viewer::engine::{Caches, Outline};
+use crate::viewer::engine::Caches;
 use crate::viewer::flips;
 
 /// The most labels in a row, which is as many as a wide screen shows.
@@ -43,8 +43,6 @@ pub(crate) fn is_by_hand(label: &Label) -> bool {
 pub(crate) struct Readers {
     /// Builds the view. The caller adds what only the run knows.
     pub(crate) view: fn(&mut Caches, &Subject<'_>) -> StorageView,
-    /// Outlines at least the end of a log, with the contents of its newest entries.
-    pub(crate) log_end: Outline,
     /// Compares a disk before and after a power cut, and returns the fates of the unsynced entries.
     pub(crate) fates: fn(&Disk, &Disk) -> Vec<Tile>,
     /// Returns the key that changed last, if possible not a [filler](is_filler).

@@ -2,7 +2,7 @@
 //! [`ensemble`] has the ensemble-wide tables.
 
 mod ensemble;
-mod extents;
+mod logs;
 mod records;
 mod sessions;
 mod snapshots;
@@ -34,9 +34,7 @@ pub(super) static VIEWS: Views = Views {
     inside,
     storage: storage::READERS,
     stages: &[Stage::Load, Stage::Replay],
-    log: None,
-    extents: extents::extents,
-    compare: extents::compare,
+    logs: logs::READER,
 };
 
 /// A placeholder for a file's header.
@@ -100,7 +98,7 @@ pub(super) fn inside(
     machine: &Machine,
     query: &Query,
 ) -> Inside {
-    let has_sheets = query.has_logs && cluster.machines.len() > 1;
+    let has_sheets = query.has_sheets && cluster.machines.len() > 1;
     let ensemble = if has_sheets {
         ensemble::sheets(&mut caches.zookeeper, cluster, machine)
     } else {

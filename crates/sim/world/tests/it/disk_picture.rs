@@ -289,7 +289,7 @@ fn disk_picture_names_the_snapshot_that_zookeeper_skips() {
         let logs =
             user.viewer.view(&user.world, &Query { has_logs: true, ..Query::default() }).logs;
         assert!(
-            Some(logs[0].sentinel.0) < zxid(newest.role),
+            Some(logs[0].disk.base.0) < zxid(newest.role),
             "the log ends count a damaged snapshot"
         );
         user.enter("restart SERVER");

@@ -21,7 +21,7 @@ fn ensemble(settings: &str) -> World {
 }
 
 fn inside(world: &World, node: u32) -> ZookeeperView {
-    let query = Query { node: Some(Node(node)), has_logs: true, ..Query::default() };
+    let query = Query { node: Some(Node(node)), has_sheets: true, ..Query::default() };
     let Inside::Zookeeper(inside) = Viewer::new().view(world, &query).server.unwrap().inside else {
         panic!("it is a server of ZooKeeper");
     };

@@ -37,7 +37,11 @@ fn an_outline_has_the_terms_of_the_log_and_that_of_a_disk_what_the_next_start_re
                 |world: &World| world.machine(Node(1)).server().is_some_and(|it| !it.is_booting());
             while !runs(&cut) && cut.now_ns() < (second + 1) * SECOND_NS && cut.step().is_some() {}
             let read = logs(&mut Viewer::new(), &cut).remove(0);
-            let facts = |log: LogView| (log.sentinel, log.terms, log.committed);
+            let facts = |log: LogView| {
+                let base = log.current().base;
+                let terms: Vec<_> = (base.0..=log.last().0).map(|index| log.term(index)).collect();
+                (base, terms, log.committed)
+            };
             assert_eq!(facts(on_disk), facts(read), "seed {seed}, {second} s");
             starts += u32::from(runs(&cut));
         }
@@ -119,10 +123,12 @@ fn stored_index_equals_the_outline_on_running_stopped_and_damaged_servers() {
         for tenth in 0..240 {
             world.run_until(tenth * SECOND_NS / 10);
             for (machine, log) in world.machines().iter().zip(logs(&mut Viewer::new(), &world)) {
-                let expected = log.stable.min(log.last().0);
+                let server = machine.server().filter(|it| !it.is_booting());
+                let unstable = server.map(|it| it.etcd().server().view().log().unstable_offset);
+                let expected = unstable.map_or(u64::MAX, |first| first - 1).min(log.last().0);
                 assert_eq!(stored_index(machine), expected, "seed {seed}, {tenth}");
                 stopped += u32::from(!machine.is_up());
-                damaged += u32::from(log.is_damaged);
+                damaged += u32::from(log.memory.is_none() && log.damage.is_some());
             }
         }
     }

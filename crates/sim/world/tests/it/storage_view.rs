@@ -185,7 +185,7 @@ fn followed_writes_outlast_reads_and_take_the_color_that_they_name() {
     let found: Vec<(String, Color)> =
         writes.iter().map(|write| (write.label.to_string(), write.color)).collect();
     let expected = [
-        ("a=RED", Color::Red),
+        ("a=RED", Color::Pink),
         ("b=2", Color::Blue),
         ("del a", Color::Slate),
         ("c=3", Color::Pink),
@@ -299,7 +299,7 @@ fn a_value_never_has_the_color_of_the_five_before_it_and_keeps_its_color() {
         colors.push(color);
         assert!(values.iter().zip(&colors).all(|(own, color)| palette.of_value(own) == *color));
     }
-    assert_eq!(colors[5], Color::Red);
+    assert_eq!(colors[5], Color::Pink);
 }
 
 #[test]

@@ -107,6 +107,7 @@ fn reached_notes(scenario: &Scenario) -> Vec<Note> {
             node: look.map(|look| look.node),
             entry: look.and_then(|look| look.index),
             has_logs: true,
+            has_sheets: true,
             has_storage: true,
             opened: Some(sim::view::Opened::Log),
             ..Query::default()
@@ -132,7 +133,7 @@ fn is_drawn(note: &Note, look: &HighlightView) -> bool {
     let is_entry = |shown: Option<u64>| look.index.is_none() || look.index == shown;
     match (look.panel.as_str(), &server.inside) {
         ("logs", _) => note.view.logs.get(look.node.index()).is_some_and(|log| {
-            look.index.is_none_or(|index| index > log.sentinel.0 && index <= log.last().0)
+            look.index.is_none_or(|index| index > log.current().base.0 && index <= log.last().0)
         }),
         ("wal", _) => claims::record(&note.view)
             .is_some_and(|record| is_entry(record.index) || record.piece.damage.is_some()),

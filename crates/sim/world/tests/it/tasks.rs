@@ -221,6 +221,7 @@ fn tasks_leave_views_of_an_added_and_repaired_server() {
         let query = Query {
             node: Some(node),
             has_logs: true,
+            has_sheets: true,
             has_diagram: true,
             has_storage: true,
             ..Query::default()

@@ -140,7 +140,7 @@ fn a_viewer_that_follows_sees_what_a_fresh_one_sees() {
     let mut viewer = Viewer::new();
     let mut early = None;
     let opened = Some(sim::view::Opened::Log);
-    let query = Query { has_storage: true, has_extents: true, opened, ..query(1) };
+    let query = Query { has_storage: true, has_logs: true, opened, ..query(1) };
     for round in 0..120 {
         for _ in 0..37 {
             world.step();

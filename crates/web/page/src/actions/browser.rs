@@ -11,6 +11,7 @@ use wasm_bindgen_futures::JsFuture;
 use web_sys::{Blob, Document, Element, File, HtmlAnchorElement, HtmlElement, Storage, Window};
 use yew::prelude::*;
 
+use crate::model::following::View;
 use crate::actions::api::Imported;
 use crate::bridge::Bridge;
 use crate::model::address::{Address, HIDDEN_LINK};
@@ -26,6 +27,7 @@ pub(super) const LANGUAGE_KEY: &str = "quorarium-language";
 const WARNED_KEY: &str = "quorarium-deletion-warning";
 /// In the storage of this tab only.
 const SERVER_KEY: &str = "quorarium-selected-server";
+const VIEW_KEY: &str = "quorarium-selected-view";
 const ATTEMPT_KEY: &str = "quorarium-selected-attempt";
 /// The names of the finished lessons and challenges, separated by spaces.
 const FINISHED_KEY: &str = "quorarium-finished";
@@ -142,6 +144,19 @@ pub(super) fn tab_storage() -> Option<Storage> {
 /// Returns the server that was selected before the page was reloaded.
 pub(crate) fn stored_server() -> Option<Node> {
     tab_storage()?.get_item(SERVER_KEY).ok()??.parse().ok().map(Node)
+}
+
+/// Returns the workbench's tab that was open before the page was reloaded.
+pub(crate) fn stored_view() -> Option<View> {
+    View::named(&tab_storage()?.get_item(VIEW_KEY).ok()??)
+}
+
+/// Saves that tab whenever it changes. If storage is blocked, a reload opens the first tab.
+#[hook]
+pub(crate) fn use_stored_view(view: Option<View>) {
+    use_effect_with(view, |view| {
+        _ = view.zip(tab_storage()).map(|(view, storage)| storage.set_item(VIEW_KEY, view.id()));
+    });
 }
 
 /// Saves the selected server whenever it changes. If storage is blocked, a reload selects the leader.

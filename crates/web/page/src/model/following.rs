@@ -1,44 +1,62 @@
-//! Decides which view and which server the workbench and the reader of a run show. Both follow the stages until the user chooses.
+//! Decides which view and which server the workbench and the reader of a run show. The selection follows the
+//! stages until the user chooses a server.
 
 use sim_view::{Node, Picture};
 
-use super::inspected::Panel;
 use super::layout::Layout;
 use super::page::{Page, PageEvent};
-use super::view_model::ViewModel;
 
-/// What the large panel shows.
+/// What the large panel shows. Each is a tab of the workbench.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum View {
+    /// What each server has of the log.
+    Cluster,
     /// The selected server.
     Inside,
-    /// All servers, and the messages between them.
-    Cluster,
-    /// What each server has of the log.
-    Servers,
     /// The selected server's sizes through the whole run.
     OverTime,
+    /// The space-time diagram of the messages.
+    Messages,
 }
 
 impl View {
-    pub(super) const ALL: [View; 4] = [View::Inside, View::Cluster, View::Servers, View::OverTime];
+    pub(crate) const ALL: [View; 4] = [View::Cluster, View::Inside, View::OverTime, View::Messages];
 
     /// Returns its name in links, and in a scenario's `look`.
     pub(crate) fn id(self) -> &'static str {
-        ["inside", "cluster", "servers", "over-time"][self as usize]
+        ["cluster", "inside", "over-time", "messages"][self as usize]
     }
 
     pub(crate) fn named(id: &str) -> Option<View> {
+        let id = if matches!(id, "logs" | "servers") { View::Cluster.id() } else { id };
         View::ALL.into_iter().find(|view| view.id() == id)
+    }
+
+    /// Returns its key in the source link table, if it has links of its own.
+    pub(crate) fn source(self) -> Option<&'static str> {
+        match self {
+            View::Cluster => Some("@tab-logs"),
+            View::Messages => Some("@tab-messages"),
+            View::Inside | View::OverTime => None,
+        }
     }
 }
 
-/// What the user has chosen since the run opened.
-#[derive(Debug, Clone, Copy, Default)]
+/// What the user or a note has chosen since the run opened.
+#[derive(Debug, Clone, Copy)]
 pub(crate) struct Chosen {
+    /// `None` if a link leaves the view to the stages.
     pub(super) view: Option<View>,
     pub(super) has_server: bool,
     is_unfolded: bool,
+}
+
+impl Chosen {
+    /// Begins in a view, or else in the first.
+    pub(super) fn in_view(view: Option<View>) -> Chosen {
+        let has_server = view == Some(View::OverTime);
+        Chosen { view: view.or(Some(View::Cluster)), has_server, is_unfolded: false }
+    }
 }
 
 impl Page {
@@ -47,18 +65,13 @@ impl Page {
     pub(super) fn note_choice(&mut self, event: &PageEvent) {
         match event {
             PageEvent::Unfold(is_unfolded) => self.chosen.is_unfolded = *is_unfolded,
-            // A lesson's picture stays on the screen when the user takes the run to the workbench.
-            PageEvent::Go(Layout::Workbench)
-                if self.view().is_none() && self.picture().is_some() =>
-            {
-                self.chosen.view = self.picture();
-                self.chosen.has_server = true;
-            }
+            // A lesson's curves stay on the screen when the user takes the run to the workbench.
+            PageEvent::Go(Layout::Workbench) => self.chosen.has_server |= self.shows_over_time(),
             _ if self.view().is_none() => {}
             PageEvent::Select(_) => self.chosen.has_server = true,
             // Dropping the message may be the first step, which must not take its picture away.
             PageEvent::Pick(Some(_)) => {
-                self.chosen.is_unfolded |= self.view() == Some(View::Inside);
+                self.chosen.is_unfolded |= self.view() != Some(View::Messages);
             }
             PageEvent::Follow(node) => self.chosen.has_server &= self.selected == Some(*node),
             PageEvent::View(view) => {
@@ -90,35 +103,16 @@ impl Page {
 
     /// Returns the view, also if a story has chosen it.
     pub(crate) fn picture(&self) -> Option<View> {
-        let story = self.narration().filter(|_| self.navigation.layout == Layout::Story);
-        self.view().or_else(|| View::named(&story?.look.as_ref()?.panel))
+        let is_story = self.navigation.layout == Layout::Story
+            && self.narration().is_some()
+            && self.scene.as_ref().is_some_and(|scene| scene.crash_test.is_none());
+        self.view().or(self.chosen.view.filter(|_| is_story))
     }
 
-    /// Stories and released links name the grid of logs, which the workbench shows as the comparison of servers.
-    pub(super) fn leave_grid(&mut self) {
-        let is_known = self.scene.as_ref().is_some_and(|scene| !scene.is_outdated);
-        let has_view = is_known && self.view().is_some() && !self.navigation.is_loading;
-        if has_view && self.inspected.tab == Panel::Logs && !self.navigation.may_be_story {
-            self.inspected.show(Panel::Storage);
-            self.chosen.view = Some(View::Servers);
-        }
-    }
-
-    /// Returns the view for a link, unless the link's stage opens it anyway.
-    pub(super) fn linked_view(&self) -> Option<View> {
-        self.view().filter(|view| *view != self.view_of_stage())
-    }
-
-    /// An election ends with its step. A partition lasts, so its picture stays until the next step.
     fn view_of_stage(&self) -> View {
-        let is_followed = |scene: &&ViewModel| {
-            self.inspected.tab == Panel::Storage
-                && (!scene.action.is_over || scene.groups.len() > 1)
-                && (scene.playback.is_auto || !scene.playback.playing)
-        };
-        match self.scene.as_ref().filter(is_followed).and_then(|it| it.action.stage.as_ref()) {
-            Some((_, stage)) if stage.needs_comparison => View::Servers,
-            Some((_, stage)) if stage.needs_cluster => View::Cluster,
+        let action = self.scene.as_ref().map(|scene| &scene.action);
+        match action.and_then(|action| action.stage.as_ref()) {
+            Some((_, stage)) if stage.picture == Picture::Cluster => View::Cluster,
             _ => View::Inside,
         }
     }

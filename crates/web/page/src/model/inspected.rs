@@ -16,10 +16,6 @@ const FIRST_KEYS: Window = Window { first: 0, rows: ROWS / 4 };
 pub(crate) enum Panel {
     /// Where the server keeps its data.
     Storage,
-    /// A story's grid of all logs.
-    Logs,
-    /// The space-time diagram of the messages.
-    Messages,
     /// The protocol of an ensemble.
     Ensemble,
     /// The learners and proposals of an ensemble's leader, and the configuration.
@@ -58,8 +54,6 @@ impl Panel {
     pub(crate) fn source(self) -> &'static str {
         match self {
             Panel::Storage => "@tab-storage",
-            Panel::Logs => "@tab-logs",
-            Panel::Messages => "@tab-messages",
             Panel::Ensemble => "@tab-ensemble",
             Panel::Leader => "@tab-leader",
             Panel::Raft => "@tab-entries",
@@ -74,8 +68,6 @@ impl Panel {
     pub(crate) fn id(self) -> &'static str {
         match self {
             Panel::Storage => "storage",
-            Panel::Logs => "logs",
-            Panel::Messages => "messages",
             Panel::Ensemble => "ensemble",
             Panel::Leader => "leader",
             Panel::Raft => "raft",
@@ -318,9 +310,9 @@ impl Inspected {
         ];
         Query {
             node,
-            has_logs: matches!(self.tab, Panel::Logs | Panel::Ensemble | Panel::Leader),
-            has_extents: false,
-            has_diagram: self.tab == Panel::Messages,
+            has_logs: false,
+            has_sheets: matches!(self.tab, Panel::Ensemble | Panel::Leader),
+            has_diagram: false,
             message: None,
             has_loop: self.tab == Panel::Loop,
             has_storage: self.tab.is_storage(),

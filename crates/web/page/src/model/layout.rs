@@ -13,6 +13,7 @@ use web_protocol::{Opening, RunKind};
 use super::address::{Address, Place};
 use super::directory::Directory;
 use super::following::View;
+use super::inspected::Panel;
 use super::over_time::Choice;
 use super::page::Page;
 use super::scenarios::DRAFT;
@@ -292,12 +293,12 @@ impl Page {
         }
     }
 
-    /// Describes the screen for a link: `workbench n2 wal console` or `story 3`.
+    /// Describes the screen for a link: `workbench n2 wal console inside` or `story 3`.
     pub(crate) fn screen(&self) -> String {
         if self.navigation.layout == Layout::Story && !self.reads_run() {
             return format!("story {}", self.story.note);
         }
-        let view = self.linked_view().map(|view| format!(" {}", view.id()));
+        let view = self.view().map(|view| format!(" {}", view.id()));
         self.workbench_screen(self.drawer) + &view.unwrap_or_default()
     }
 
@@ -327,7 +328,11 @@ impl Page {
             let (from_ns, to_ns) = word.strip_prefix("zoom:")?.split_once(':')?;
             Some(from_ns.parse().ok()?..to_ns.parse().ok()?)
         })));
-        self.chosen.view = View::ALL.into_iter().find(|view| screen.ends_with(view.id()));
+        // Links of earlier releases name a view in the place of the panel, or leave it to their stage.
+        let named = screen.rsplit(' ').next().and_then(View::named);
+        let of_panel = (tab != Panel::Storage.id()).then_some(View::Inside);
+        let view = named.filter(|view| *view != View::Inside).or(View::named(tab));
+        self.chosen.view = view.or(named).or(of_panel);
         self.chosen.has_server = self.chosen.view == Some(View::OverTime);
         self.selected = server.strip_prefix('n').and_then(|number| number.parse().ok()).map(Node);
         if let Some(tab) = self.engine.panel_named(tab) {

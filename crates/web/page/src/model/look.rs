@@ -2,10 +2,14 @@
 
 use sim_view::{HighlightView, Look, Node, PagePick, Staging, StateView};
 
+use super::engine::Consensus;
 use super::following::View;
 use super::inspected::{Panel, RecordPick};
 use super::over_time::Choice;
+use super::layout::Layout;
+use super::logs::Cluster;
 use super::page::Page;
+use super::view_model::ViewModel;
 
 impl Page {
     /// Describes the picture on the screen.
@@ -29,6 +33,20 @@ impl Page {
         }
     }
 
+    /// Returns what the picture *Cluster* shows of a frame, with the entry that a story's note is about.
+    pub(crate) fn cluster(&self, scene: &ViewModel) -> Option<Cluster> {
+        let is_guided = self.navigation.layout == Layout::Story && !self.reads_run();
+        let mut cluster = Cluster::of(scene, self.engine.consensus != Consensus::Raft, is_guided)?;
+        let look = self.narration().and_then(|story| story.look.as_ref());
+        if let Some(look) =
+            look.filter(|look| look.index == self.inspected.entry && self.story.has_arrived())
+        {
+            cluster.focus = look.index;
+            cluster.pointed = [&look.holders[..], &[look.node]].concat();
+        }
+        Some(cluster)
+    }
+
     /// A scenario cannot name a revision, so a note has the page with its row.
     fn opened_page(&self) -> Option<u64> {
         let StateView::Revisions(state) = &self.depth()?.storage.as_ref()?.state else {
@@ -40,13 +58,13 @@ impl Page {
     /// Shows the picture of a note. It stays when the user goes to another stage.
     pub(super) fn show_note(&mut self, look: &HighlightView, staging: &Staging) {
         self.point_at(look, staging);
-        self.chosen.view = View::named(&look.panel).or(Some(View::Inside));
         self.chosen.has_server = true;
     }
 
     /// Shows the picture of a story's note.
     pub(super) fn point_at(&mut self, look: &HighlightView, staging: &Staging) {
         self.selected = Some(look.node);
+        self.chosen.view = View::named(&look.panel).or(Some(View::Inside));
         let panel = self.engine.panel_named(&look.panel);
         let inspected = &mut self.inspected;
         inspected.show(

@@ -12,7 +12,6 @@ pub(crate) mod directory;
 pub(crate) mod directory_files;
 pub(crate) mod draft;
 pub(crate) mod engine;
-pub(crate) mod extents;
 pub(crate) mod fields;
 pub(crate) mod following;
 pub(crate) mod hex;

@@ -12,7 +12,7 @@ use std::rc::Rc;
 
 use ordered::Set;
 use phrase::Phrase;
-use sim_view::{MessageCard, MessageView, Node, NodeView};
+use sim_view::{MessageCard, MessageView, Node, NodeView, Query, Window};
 use web_protocol::{
     MemoryReason, Opening, RunKind, Selection, StorageStatus, Timeline, Unsaved, Usage,
 };
@@ -25,7 +25,7 @@ use super::console::Transcript;
 use super::course::Finished;
 use super::directory::Reading;
 use super::draft::Draft;
-use super::engine::{ENGINES, Engine};
+use super::engine::{Consensus, ENGINES, Engine};
 use super::following::{Chosen, View};
 use super::inspected::{Inspected, Panel};
 use super::layout::{Drawer, Layout, LinkState, Navigation, Origin};
@@ -95,6 +95,8 @@ pub(crate) struct Page {
     pub(crate) copies: Copies,
     /// The server to select when the saved cluster has opened.
     pub(crate) selected_before_reload: Option<Node>,
+    /// The tab to open then.
+    pub(crate) view_before_reload: Option<View>,
     /// The server to select when the crash test closes.
     selected_before_test: Option<Node>,
     /// Servers that the next partition cuts off from the others.
@@ -164,10 +166,11 @@ impl Default for Page {
             refusal: None,
             missing: None,
             selected: None,
-            chosen: Chosen::default(),
+            chosen: Chosen::in_view(None),
             over_time: Choices::default(),
             copies: Copies::default(),
             selected_before_reload: None,
+            view_before_reload: None,
             selected_before_test: None,
             marked: Set::new(),
             messages: Vec::new(),
@@ -336,7 +339,6 @@ impl Page {
         if self.is_embedded && self.scene.is_some() {
             self.navigation.layout = Layout::Story;
         }
-        self.leave_grid();
         self
     }
 
@@ -412,10 +414,18 @@ impl Page {
             return Selection { query, has_stages: true, is_by_hand: true, ..Selection::default() };
         }
         let has_stages = self.navigation.layout == Layout::Workbench || self.reads_run();
+        let picture = self.picture();
         let mut query = self.inspected.query(node, self.engine);
+        if picture.is_some_and(|view| view != View::Inside) {
+            let keys = Window { first: 0, rows: 0 };
+            query = Query { has_storage: false, has_sheets: false, has_loop: false, opened: None, keys, ..query };
+        }
         query.message = self.shown_message();
-        query.has_extents = self.picture() == Some(View::Servers);
-        query.has_storage &= self.view() != Some(View::OverTime);
+        query.has_storage &= self.challenge().is_none() && self.exercise().is_none();
+        query.has_diagram = picture == Some(View::Messages);
+        // A challenge on ZooKeeper is about sessions.
+        query.has_logs = picture == Some(View::Cluster)
+            || self.challenge().is_some() && self.engine.consensus == Consensus::Raft;
         Selection {
             query,
             over_time: self.shows_over_time().then_some(self.over_time.dashed),

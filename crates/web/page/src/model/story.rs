@@ -6,6 +6,7 @@ use sim_view::exercise::{ExerciseView, Verdict};
 use sim_view::{ChallengeView, NarrationView, Node, TryView};
 
 use super::address::Address;
+use super::engine::Consensus;
 use super::inspected::Panel;
 use super::layout::{Layout, LinkState, Origin};
 use super::page::Page;
@@ -165,11 +166,9 @@ impl Page {
         }
         let may_be_story = std::mem::take(&mut self.navigation.may_be_story);
         if scene.challenge.is_some() || scene.exercise.is_some() {
-            self.inspected.show(if self.engine.inside.contains(&Panel::Logs) {
-                Panel::Logs
-            } else {
-                Panel::Keys
-            });
+            if self.engine.consensus != Consensus::Raft {
+                self.inspected.show(Panel::Keys);
+            }
             self.navigation.layout =
                 if may_be_story { Layout::Story } else { self.navigation.layout };
             return;

@@ -8,9 +8,9 @@ use sim_view::exercise::ExerciseView;
 use sim_view::invariant::Violation;
 use sim_view::{
     ActionView, Annotations, ChallengeView, ClientsView, ClusterView, Condition, CrashTestView,
-    DiagramView, ExpectationView, Extents, Heading, InvariantView, LogLine, LogView, MessageCard,
+    DiagramView, ExpectationView, Heading, InvariantView, LogLine, LogView, MessageCard,
     NarrationView, Node, NodeView, OverTimeView, Role, ServerView, SideView, StepsView,
-    StorageView, Trail, View, WriteView,
+    StorageView, Trail, Transit, View, WriteView,
 };
 
 use web_protocol::{Frame, Playback};
@@ -43,8 +43,8 @@ pub(crate) struct ViewModel {
     pub(crate) card: Option<Rc<MessageCard>>,
     /// The servers' logs, if a panel shows them.
     pub(crate) logs: Rc<Vec<LogView>>,
-    /// What each server has of the log, while the servers are compared.
-    pub(crate) extents: Rc<Vec<Extents>>,
+    /// The messages in flight that those logs are drawn with.
+    pub(crate) transits: Rc<Vec<Transit>>,
     /// The selected server's sizes through the run, while they are shown.
     pub(crate) over_time: Option<Rc<OverTimeView>>,
     /// A story's run with and without its injected bugs.
@@ -117,7 +117,7 @@ impl ViewModel {
             diagram,
             card,
             logs,
-            extents,
+            transits,
             over_time,
             sides,
             server,
@@ -129,7 +129,7 @@ impl ViewModel {
         let depth_before = before.and_then(|scene| scene.server.as_ref());
         ViewModel {
             logs: keep(before.map(|scene| &scene.logs), logs),
-            extents: keep(before.map(|scene| &scene.extents), extents),
+            transits: keep(before.map(|scene| &scene.transits), transits),
             annotations: keep(before.map(|scene| &scene.annotations), annotations),
             diagram: diagram.map(|now| keep(before.and_then(|scene| scene.diagram.as_ref()), now)),
             card: card.map(|now| keep(before.and_then(|scene| scene.card.as_ref()), now)),
@@ -171,7 +171,7 @@ impl ViewModel {
         if self.has_old_panel {
             self.server.clone_from(&before.server);
             self.logs.clone_from(&before.logs);
-            self.extents.clone_from(&before.extents);
+            self.transits.clone_from(&before.transits);
             self.diagram.clone_from(&before.diagram);
         } else if is_busy {
             self.nodes.clone_from(&before.nodes);
@@ -207,7 +207,7 @@ impl ViewModel {
             bugs: keep(before.map(|scene| &scene.bugs), cluster.bugs),
             voters: keep(before.map(|scene| &scene.voters), cluster.voters),
             logs: Rc::default(),
-            extents: Rc::default(),
+            transits: Rc::default(),
             annotations: Rc::default(),
             challenge: None,
             exercise: None,

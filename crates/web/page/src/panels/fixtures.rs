@@ -5,7 +5,6 @@ use yew::prelude::*;
 use super::over_time::say::{self, Say};
 use super::play::client::{self, Client};
 use super::play::run_title::{self, RunTitle};
-use super::play::server_list::{self, ServerList};
 use super::play::servers::{self, ServerActions};
 use super::play::stages::{self, Stages};
 use super::play::steps::{self, StepList};
@@ -64,12 +63,5 @@ pub const RUN_TITLE: Fixture = Fixture(|page| {
     }
 });
 
-/// The server panel, and the list that leads into each server.
-pub const SERVERS: Fixture = Fixture(|page| {
-    html! {
-        <>
-            <ServerList ..server_list::Props::of(page) />
-            <Server ..server::Props::of(page) />
-        </>
-    }
-});
+/// The large panel with its tabs.
+pub const SERVERS: Fixture = Fixture(|page| html! { <Server ..server::Props::of(page) /> });

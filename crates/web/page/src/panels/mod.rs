@@ -3,7 +3,6 @@
 mod beside;
 pub(crate) mod cards;
 pub(crate) mod cluster_view;
-mod compare;
 mod console;
 pub(crate) mod directory;
 mod drawers;

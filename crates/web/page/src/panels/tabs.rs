@@ -5,7 +5,7 @@ use web_sys::{Element, HtmlElement};
 use yew::prelude::*;
 
 /// Moves the focus between the buttons of a list's items (`li` or `tr`) with the arrow keys. A selectable button
-/// (`aria-pressed`) is also selected. The list gives `tabindex` 0 only to the selected button.
+/// (`aria-pressed` or `aria-selected`) is also selected. The list gives `tabindex` 0 only to the selected button.
 pub(crate) fn go_along(event: &KeyboardEvent) {
     let step = match event.key().as_str() {
         "ArrowRight" | "ArrowDown" => Element::next_element_sibling,
@@ -22,7 +22,7 @@ pub(crate) fn go_along(event: &KeyboardEvent) {
     let next: HtmlElement = next.unchecked_into();
     // Focusing an attached element cannot fail.
     let _ = next.focus();
-    if next.has_attribute("aria-pressed") {
+    if next.has_attribute("aria-pressed") || next.has_attribute("aria-selected") {
         next.click();
     }
 }

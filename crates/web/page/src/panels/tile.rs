@@ -23,7 +23,6 @@ pub(crate) fn hue(color: Color) -> &'static str {
         Color::Pink => "hue pink",
         Color::Lime => "hue lime",
         Color::Violet => "hue violet",
-        Color::Red => "hue red",
         Color::Green => "hue green",
         Color::Slate => "hue slate",
     }
@@ -121,7 +120,7 @@ pub(crate) fn contents(content: &Content, palette: &Palette) -> (&'static str, H
                 </code>
             },
         ),
-        Content::Empty => ("run", within("span", "", words::EMPTY_ENTRY[1])),
+        Content::Empty => ("run", within("span", "", words::EMPTY_ENTRY)),
         Content::Internal => ("run", within("span", "", words::play::SETUP_ENTRY)),
     }
 }

@@ -228,8 +228,6 @@ impl EngineText {
         let [(in_memory, _), (on_disk, _)] = inside::logs(self.facts.consensus);
         match panel {
             Panel::Storage => text!("Storage"),
-            Panel::Logs => text!("Logs"),
-            Panel::Messages => text!("Messages"),
             Panel::Ensemble => text!("Ensemble"),
             Panel::Leader => text!("Leader and quorum"),
             Panel::Loop => text!("Ready loop"),
@@ -410,7 +408,7 @@ mod tests {
             assert_eq!(names.len(), engine.facts.inside.len(), "{names:?}");
             assert!(
                 engine.facts.inside.iter().any(|panel| !panel.is_storage()),
-                "the menu of the internals is not empty"
+                "Inside has more than the storage"
             );
         }
     }

@@ -1,6 +1,9 @@
 //! Texts of the top bar, the menus, the time bar and the drawers.
 
 use phrase::{Text, text};
+use sim_view::Node;
+
+use crate::model::following::View;
 
 use crate::model::layout::Drawer;
 use web_protocol::Speed;
@@ -13,7 +16,6 @@ pub(crate) const COPY_LINK: Text = text!("Copy link");
 pub(crate) const MORE: Text = text!("More");
 pub(crate) const MORE_SERVER: Text = text!("More server actions");
 pub(crate) const OPEN_SERVER_DISK: Text = text!("Open data directory");
-pub(crate) const INTERNALS: Text = text!("Internals");
 pub(crate) const RESIZE: Text = text!("Resize the drawer: drag, or press the arrow keys");
 pub(crate) const SKIPPING: Text = text!("skipping ahead");
 pub(crate) const BEFORE_FSYNC: (Text, Text) = (
@@ -65,5 +67,15 @@ pub(crate) fn drawer(drawer: Drawer) -> Text {
         Drawer::Console => super::CONSOLE,
         Drawer::Events => super::LOG,
         Drawer::Invariants => super::PROMISES,
+    }
+}
+
+/// Names a tab of the workbench.
+pub(crate) fn view(view: View, selected: Node) -> String {
+    match view {
+        View::Cluster => super::steps::CLUSTER.to_string(),
+        View::Inside => super::inside_of(selected),
+        View::OverTime => super::over_time::TITLE.to_string(),
+        View::Messages => said!("Messages"),
     }
 }

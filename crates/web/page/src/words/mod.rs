@@ -10,7 +10,6 @@ macro_rules! said {
 }
 
 mod actions;
-pub(crate) mod compare;
 mod course;
 pub(crate) mod crash_test;
 mod directory;
@@ -23,7 +22,7 @@ pub(crate) mod inside;
 pub(crate) mod key_index;
 mod labels;
 mod layout;
-mod logs;
+pub(crate) mod logs;
 mod message;
 pub(crate) mod new_cluster;
 pub(crate) mod notes;
@@ -65,7 +64,6 @@ pub(crate) use exercise::*;
 pub(crate) use external_clients::*;
 pub(crate) use labels::*;
 pub(crate) use layout::*;
-pub(crate) use logs::*;
 pub(crate) use message::*;
 pub(crate) use pictures::*;
 use quantity::{count, span, time};

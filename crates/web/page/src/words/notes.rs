@@ -37,8 +37,7 @@ pub(crate) fn label(engine: &EngineText, note: &Note, is_shared: bool) -> String
     };
     let picture = note.look.as_ref().and_then(|look| match View::named(&look.panel) {
         Some(View::OverTime) => Some(super::over_time::title(look.node)),
-        Some(View::Servers) => Some(super::compare::TITLE.to_string()),
-        Some(View::Cluster) => Some(super::steps::CLUSTER.to_string()),
+        Some(view @ (View::Cluster | View::Messages)) => Some(super::view(view, look.node)),
         Some(View::Inside) | None => {
             let panel = engine.panel(engine.facts.panel_named(&look.panel)?);
             Some(format!("{} · {panel}", look.node))

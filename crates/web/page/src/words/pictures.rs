@@ -7,6 +7,7 @@ use sim_view::{DroppedBy, DroppedView, KeyHistory, Node};
 use super::quantity::{count, size};
 use super::{SLOT, sentences};
 
+pub(crate) const EMPTY_ENTRY: Text = text!("log tile" => "empty");
 pub(crate) const EXPLAIN: Text = text!("Explain");
 pub(crate) const SENTINEL: Text =
     text!("ents[0], the sentinel: index and term of the entry before the first one");

@@ -99,6 +99,10 @@ pub(crate) fn situation(situation: Situation) -> String {
     }
 }
 
+pub(crate) fn slow_down(node: Node) -> String {
+    said!("Slow down {node}")
+}
+
 pub(crate) fn crash(node: Node) -> String {
     said!("server" => "Crash {node}")
 }

@@ -17,7 +17,7 @@ use web_protocol::{
 use super::Run;
 use crate::position::{Position as _, Time};
 use crate::reply::syntax;
-use crate::steps::hold_back;
+use crate::steps::{hold_back, hold_back_startup};
 
 /// The most events on the way to a note of a story that is not open. They run in one turn of the worker.
 const STORY_EVENTS_MAX: u64 = 200_000;
@@ -130,6 +130,12 @@ impl Run {
         }
         self.screen.viewer.enter_branch(self.player.branch());
         let mut view = self.screen.viewer.view(world, &query);
+        if let Some(stage) = stage
+            && let Picture::Startup(startup) = stage.view.picture
+            && let Some(log) = stage.view.node.and_then(|node| view.logs.get_mut(node.index()))
+        {
+            hold_back_startup(log, startup);
+        }
         if let Some((picture, event)) = stage.map(|stage| (stage.view.picture, stage.event_id()))
             && matches!(
                 picture,

@@ -1,10 +1,15 @@
 //! Takes out of a view what the later stages of the same event do, with the help of the view before that event.
 
-use sim::view::{EntryState, Inside, LogFile, Picture, StateView, StorageView, View};
+use sim::view::{Entries, EntryRun, LogView, Stage, EntryState, Inside, LogFile, Picture, StateView, StorageView, View};
 
 /// Replaces the parts of a view that a later stage changes.
 pub(crate) fn hold_back(view: &mut View, before: View, picture: Picture) {
     view.annotations.values = before.annotations.values;
+    if matches!(picture, Picture::BeforeWrite | Picture::Buffered) {
+        for (log, before) in view.logs.iter_mut().zip(before.logs) {
+            log.disk = before.disk;
+        }
+    }
     let listed = before.server.map(|server| server.inside);
     let Some((storage, before)) = view.storage.as_mut().zip(before.storage) else { return };
     if picture == Picture::BeforeMeta {
@@ -31,6 +36,19 @@ pub(crate) fn hold_back(view: &mut View, before: View, picture: Picture) {
         (storage.wal, storage.files) = (before.wal, before.files);
     }
     (storage.state, storage.transfer) = (before.state, None);
+}
+
+/// Shows a starting server's memory at a stage: first only its snapshot, and then the entries that follow it on the disk.
+pub(crate) fn hold_back_startup(log: &mut LogView, stage: Stage) {
+    let (snapshot, _) = log.disk.base;
+    let replayed = log.disk.runs.iter().filter(|run| stage != Stage::Load && run.last > snapshot);
+    let runs = replayed.map(|run| EntryRun { first: run.first.max(snapshot + 1), ..*run });
+    if stage == Stage::Load || log.memory.is_none() {
+        log.memory = Some(Entries { base: log.disk.base, runs: runs.collect() });
+    }
+    if stage == Stage::Load {
+        log.committed = log.committed.min(snapshot);
+    }
 }
 
 /// Puts the event's new transactions back into the buffer. A new file stays, because `append` writes its header at

@@ -25,7 +25,7 @@ use sim_tools::stages::{AHEAD_NS_MAX, Preview, Stage};
 use sim_tools::steps::{Migration, Steps};
 use web_protocol::{Move, RequestId};
 
-pub(crate) use self::hold_back::hold_back;
+pub(crate) use self::hold_back::{hold_back, hold_back_startup};
 use self::notes::Cursor;
 use self::plan::Plan;
 pub(crate) use self::plan::PlannedLine;

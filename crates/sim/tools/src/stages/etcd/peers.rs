@@ -103,8 +103,7 @@ fn snapshot_sent(leader: Node, to: Node, index: u64) -> StageView {
     let sentence = say!(
         "{leader} no longer has the entries that {to} needs in memory, so it sends a snapshot."
     );
-    let stage = StageView::of_cluster(Some(to), StageName::SnapshotSent, sentence);
-    StageView { needs_comparison: true, ..stage }.calling(
+    StageView::of_cluster(Some(to), StageName::SnapshotSent, sentence).calling(
         "raft.maybeSendAppend",
         to.to_string(),
         say!("ErrCompacted: send MsgSnap, with the database at entry {index}"),

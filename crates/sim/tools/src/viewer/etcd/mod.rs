@@ -1,12 +1,11 @@
 //! Builds the views of an etcd server: its raft log, WAL and keys.
 
 mod dropped_rows;
-mod extents;
 pub(crate) mod flipped_rows;
 mod history;
 mod key_index;
 mod lifelines;
-mod outline;
+mod logs;
 pub(crate) mod pages;
 mod raft_log;
 pub(crate) mod revisions;
@@ -18,7 +17,6 @@ mod wal;
 mod watches;
 
 pub use lifelines::history_view;
-use outline::outline;
 pub use pages::tree_of_file;
 pub use store::{key_with_values, store_view};
 pub(crate) use wal::Cache;
@@ -35,9 +33,7 @@ pub(super) static VIEWS: Views = Views {
     inside: |caches, _, machine, query| inside(caches, machine, query),
     storage: storage::READERS,
     stages: &[Stage::Load, Stage::Replay, Stage::Rebuild, Stage::Apply],
-    log: Some(outline),
-    extents: extents::extents,
-    compare: extents::compare,
+    logs: logs::READER,
 };
 
 /// Builds a server's current view.

@@ -18,7 +18,6 @@ use crate::viewer::readers::{Readers, Row, Subject};
 
 pub(crate) const READERS: Readers = Readers {
     view,
-    log_end: super::outline,
     fates: wal::fates,
     key_of_revision: |server, revision| {
         revisions::key_of(server.etcd().server().view().store()?.backend(), revision)

@@ -7,7 +7,7 @@ use sim::view::{Content, Label, WalRow};
 use zookeeper::masking::mask_record;
 
 use super::{Log, TxnPosition, storage};
-use crate::viewer::extents::runs;
+use crate::viewer::runs::runs;
 use crate::viewer::log_files::{Location, Records};
 
 impl Records for Log {

@@ -10,14 +10,12 @@ use ::zookeeper::{FileKind, Zxid};
 use disk::Disk;
 use files::DataFile;
 use phrase::say;
-use sim::check::Checks;
 use sim::engine::Server;
 use sim::engine::zookeeper::layout::LAYOUT;
 use sim::engine::zookeeper::sizes::{OWN_NODES, snapshots};
 use sim::engine::zookeeper::wording;
-use sim::machine::Machine;
 use sim::view::{
-    Content, DiskLog, FileRole, Gauge, Label, LogView, MemoryLog, Stage, StateView, StorageView,
+    Content, DiskLog, FileRole, Gauge, Label, MemoryLog, Stage, StateView, StorageView,
     Tile, TileState, TreeSample, Trees,
 };
 
@@ -25,11 +23,11 @@ use super::tree_sample::sample;
 use super::{Log, Record, TxnPosition, is_torn, number};
 use crate::viewer::engine::Caches;
 use crate::viewer::log_files;
-use crate::viewer::readers::{LABELS, Readers, Row, Subject, fate, is_filler};
+use crate::viewer::readers::{Readers, Row, Subject, fate, is_filler};
 use crate::viewer::snapshot_file::Split;
 
 pub(crate) const READERS: Readers =
-    Readers { view, log_end, fates, newest_key, key_of_revision: |_, _| None };
+    Readers { view, fates, newest_key, key_of_revision: |_, _| None };
 
 fn view(caches: &mut Caches, subject: &Subject<'_>) -> StorageView {
     let stage = subject.stage();
@@ -117,38 +115,19 @@ fn label(txn: &Txn) -> Option<Label> {
 }
 
 pub(super) fn content(record: &Record<'_>) -> Content {
-    // The names of the session transactions are too long for a tile.
-    Content::Command(match record.what.as_ref().map(|logged| &logged.txn) {
-        Ok(Txn::CreateSession { .. }) => Label::Other("session".to_owned()),
-        Ok(Txn::CloseSession { .. }) => Label::Other("close".to_owned()),
-        Ok(txn) => wording::label(txn),
-        Err(_) => Label::Other("?".to_owned()),
-    })
+    let unreadable = || Content::Command(Label::Other("?".to_owned()));
+    record.what.as_ref().map_or_else(|_| unreadable(), |logged| content_of(&logged.txn))
 }
 
-/// Outlines the newest transactions in the log files. A zxid takes the place of an index, and the snapshot's is the sentinel.
-fn log_end(caches: &mut Caches, _: &Checks, machine: &Machine, _: Option<u64>) -> LogView {
-    let (disk, log) = (&machine.disk, caches.zookeeper.logs.get_or_default(machine.node()));
-    log.follow(disk);
-    let newest = &log.transactions[log.transactions.len().saturating_sub(LABELS)..];
-    let zxid = |place: &TxnPosition| place.zxid.map(number);
-    let snapshot = caches.zookeeper.snapshots.get_or_default(machine.node()).newest(disk);
-    let snapshot = snapshot.map_or(0, |(zxid, _)| number(zxid));
-    let stable = log.split(disk).find_map(|(synced, _)| zxid(synced.last()?)).unwrap_or(0);
-    LogView {
-        sentinel: (snapshot, 0),
-        terms: Vec::from_iter(newest.last().and_then(zxid).map(|last| (last.max(snapshot), 0))),
-        stable,
-        committed: machine
-            .server()
-            .filter(|server| server.is_serving())
-            .map_or(0, |server| server.status().commit),
-        contents: newest
-            .iter()
-            .filter_map(|place| Some((zxid(place)?, log.record(disk, place, content)?)))
-            .collect(),
-        ..LogView::default()
-    }
+pub(super) fn content_of(txn: &Txn) -> Content {
+    // The names of the session transactions are too long for a tile.
+    Content::Command(if matches!(txn, Txn::CreateSession { .. }) {
+        Label::Other("session".to_owned())
+    } else if matches!(txn, Txn::CloseSession { .. }) {
+        Label::Other("close".to_owned())
+    } else {
+        wording::label(txn)
+    })
 }
 
 /// Lists the transactions in memory: those that wait to be applied and, in an ensemble, the last applied ones.
@@ -258,7 +237,7 @@ impl Log {
     }
 
     /// Returns the damage after the last transaction. A server skips the damaged end of an earlier file.
-    fn damaged_end(&self) -> Option<Tile> {
+    pub(super) fn damaged_end(&self) -> Option<Tile> {
         let (last, (stop, kind)) = (self.transactions.last(), self.stops.last()?);
         let state = if is_torn(kind) || matches!(kind, EndKind::Zeros | EndKind::Magic(0)) {
             TileState::Torn

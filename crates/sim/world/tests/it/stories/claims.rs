@@ -107,13 +107,11 @@ fn is_down(view: &View, number: u64) -> bool {
 }
 
 fn has_term(view: &View, term: u64) -> bool {
-    let entries = view.logs.iter().flat_map(|log| log.terms.iter().chain(&log.overwritten));
-    view.cluster
-        .nodes
-        .iter()
-        .map(|node| node.term)
-        .chain(entries.map(|one| one.1))
-        .any(|one| one == term)
+    let is_in = |log: &LogView| {
+        log.current().runs.iter().any(|run| run.term == term)
+            || log.overwritten.iter().any(|(_, own)| *own == term)
+    };
+    view.cluster.nodes.iter().any(|node| node.term == term) || view.logs.iter().any(is_in)
 }
 
 /// Whether a log has reached the index, or the view shows that entry as overwritten or torn.
@@ -138,7 +136,7 @@ fn copies(view: &View) -> Option<u64> {
     let look = view.cluster.narration.as_ref()?.look.as_ref()?;
     let index = look.index?;
     let term = view.logs.get(look.node.index())?.term(index)?;
-    let has_it = |log: &&LogView| log.stable >= index && log.term(index) == Some(term);
+    let has_it = |log: &&LogView| log.has_synced(index, term);
     Some(view.logs.iter().filter(has_it).count() as u64)
 }
 

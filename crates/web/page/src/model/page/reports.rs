@@ -117,7 +117,10 @@ impl Page {
                 self.navigation.layout = Layout::Workbench;
             }
         } else {
-            (self.chosen, self.copies.is_open) = (Chosen::default(), false);
+            // The workbench's tab stays open for its next cluster.
+            let stays = self.navigation.layout == Layout::Workbench && self.scene.is_some();
+            self.chosen = Chosen::in_view(self.chosen.view.filter(|_| stays));
+            self.copies.is_open = false;
             if opening == Opening::New && self.kind == RunKind::Own {
                 self.copies.own_cluster = None;
             }
@@ -138,6 +141,7 @@ impl Page {
             self.navigate_to(&opening);
             if matches!(opening, Opening::Recovered(_)) {
                 self.selected = self.selected_before_reload.take();
+                self.chosen = Chosen::in_view(self.view_before_reload.take().or(self.chosen.view));
             }
         }
         if opening == Opening::Waiting {

@@ -11,7 +11,7 @@ use crate::model::story::StoryEvent;
 use crate::model::view_model::ViewModel;
 use crate::panels::cluster_view::{ClusterDiagram, Purpose};
 use crate::panels::focus::use_kept_focus;
-use crate::panels::logs::Cluster;
+use crate::panels::logs::{self, Logs};
 use crate::panels::notices::notices;
 use crate::panels::sentence::{self, sentence};
 use crate::panels::server::sessions;
@@ -57,11 +57,8 @@ pub(super) fn challenge(
                 <div class="score" tabindex="0" role="region" aria-label={words::GOALS.spoken()}>
                     { goals(attempt, &told) }
                     { note(actions, page, scene, attempt) }
-                    if !scene.logs.is_empty() {
-                        <div class="logs">
-                            <h3 class="cap">{ words::RAFT_LOGS.html() }</h3>
-                            { Cluster::of(scene).picture(None) }
-                        </div>
+                    if let Some(props) = logs::Props::of(page) {
+                        <Logs ..props />
                     }
                     if let Some(view) = &attempt.sessions {
                         <div class="held">

@@ -15,8 +15,6 @@ use yew::prelude::*;
 
 use crate::actions::language::use_language;
 use crate::actions::{Actions, browser, site};
-use crate::model::following::View;
-use crate::model::inspected::Panel;
 use crate::model::layout::Layout;
 use crate::model::page::{Page, Worker};
 use crate::words;
@@ -99,8 +97,7 @@ pub(crate) fn draw(actions: &Actions, page: &Page, motion: &SharedMotion) -> (&'
             .as_ref()
             .and_then(|scene| scene.steps.as_ref()?.form.as_ref())
             .map(|_| "editing"),
-        page.reads_run().then_some("of-run"),
-        needs_large_cluster(page).then_some("large-cluster")
+        page.reads_run().then_some("of-run")
     );
     (
         name,
@@ -111,13 +108,6 @@ pub(crate) fn draw(actions: &Actions, page: &Page, motion: &SharedMotion) -> (&'
             </>
         },
     )
-}
-
-/// Whether votes, or the sides of a large partition, are drawn in the small cluster picture.
-fn needs_large_cluster(page: &Page) -> bool {
-    let is_split =
-        page.scene.as_ref().is_some_and(|scene| scene.groups.len() > 1 && scene.nodes.len() > 3);
-    page.view() != Some(View::Cluster) && (page.inspected.tab == Panel::Messages || is_split)
 }
 
 /// Takes the place of a layout whose files could not be downloaded.

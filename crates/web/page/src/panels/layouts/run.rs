@@ -40,8 +40,9 @@ pub(super) fn reader(actions: &Actions, page: &Page, motion: &SharedMotion) -> H
         Some(View::Inside) => page.inspected.tab.id(),
         Some(view) => view.id(),
     };
-    let hidden = if panel == View::Cluster.id() { "log" } else { "cluster" };
-    let staging = Staging { hide: vec![hidden.to_owned()], ..Staging::default() };
+    // The ring has the clients and the partitions, which only the whole cluster's picture needs beside it.
+    let hidden = (page.view() != Some(View::Cluster)).then_some("cluster");
+    let staging = Staging { hide: Vec::from_iter(hidden.map(str::to_owned)), ..Staging::default() };
     let title = scene.title().map_or_else(|| steps::SHARED_RUN.to_string(), str::to_owned);
     html! {
         <>

@@ -25,7 +25,7 @@ use crate::panels::notices::notices;
 use crate::panels::over_time::{self, OverTime};
 use crate::panels::play::crash_test::{self, Grid};
 use crate::panels::sentence::{self, sentence};
-use crate::panels::server::{self, Server, point};
+use crate::panels::server::{self, Server};
 use crate::panels::source::Upstream;
 use crate::panels::storage::both::Both;
 use crate::panels::storage::{self, Storage};
@@ -43,18 +43,17 @@ pub(super) fn story(actions: &Actions, page: &Page, motion: &SharedMotion) -> Ht
         return [notices(actions, page), super::starting(page)].into_iter().collect();
     };
     let is_there = page.story.has_arrived() && narration.number == page.story.note;
-    let panel = narration.look.as_ref().map_or("", |look| &look.panel);
+    let panel = match page.picture() {
+        Some(View::Inside) | None => narration.look.as_ref().map_or("", |look| &look.panel),
+        Some(view) => view.id(),
+    };
     let is_asking = is_there && !narration.answers.is_empty() && page.story.answer.is_none();
     let is_violated = !scene.violations.is_empty() && narration.answers.is_empty();
     let is_split = is_violated
         && !scene.bugs.is_empty()
-        && panel == "logs"
+        && panel == View::Cluster.id()
         && narration.staging.hide.is_empty();
-    let two_runs = is_split
-        .then(|| {
-            beside(EngineText::of(page.engine), scene, motion, &|cluster| point(cluster, page))
-        })
-        .flatten();
+    let two_runs = is_split.then(|| beside(page, scene, motion)).flatten();
     // A lesson says in its own words what went wrong.
     let has_banner = is_violated && narration.staging.hide.is_empty();
     let violation = has_banner.then(|| first_violation(actions, page, scene)).flatten();
@@ -124,7 +123,7 @@ pub(super) fn one_run(
         };
     }
     let is_shown = |part| !staging.hide.iter().any(|it| it == part);
-    let has_panel = is_shown("log") && page.picture() != Some(View::Cluster);
+    let has_panel = is_shown("log");
     let has_cluster = is_shown("cluster") || !has_panel;
     if let Some(server) =
         page.looked_at().filter(|_| [Panel::Storage.id(), CRASH_TEST].contains(&panel))

@@ -5,7 +5,6 @@ use yew::prelude::*;
 use crate::actions::Actions;
 use crate::actions::table::Possible;
 use crate::model::cluster::motion::SharedMotion;
-use crate::model::following::View;
 use crate::model::page::Page;
 use crate::panels::cluster_view::{ClusterDiagram, Controls, Purpose};
 use crate::panels::drawers::{drawer, foot};
@@ -14,17 +13,15 @@ use crate::panels::over_time::say::{self, Say};
 use crate::panels::play::client::{self, Client};
 use crate::panels::play::crash_test::{self, Finding, Grid};
 use crate::panels::play::run_title::{self, RunTitle};
-use crate::panels::play::server_list::{self, ServerList};
 use crate::panels::play::stages::{self, Stages};
 use crate::panels::play::steps::{self, StepList};
 use crate::panels::server::{self, Server};
 
 pub(super) fn workbench(actions: &Actions, page: &Page, motion: &SharedMotion) -> Html {
-    let cluster = (page.view() == Some(View::Cluster)).then(|| diagram(page, motion));
     let inside = html! {
         <>
             { stages(page) }
-            <Server {cluster} ..server::Props::of(page) />
+            <Server ..server::Props::of(page) />
         </>
     };
     let parts = [
@@ -74,11 +71,7 @@ fn stage(page: &Page, motion: &SharedMotion) -> Html {
 fn cluster_and_steps(page: &Page, motion: &SharedMotion) -> Html {
     html! {
         <>
-            if page.view() == Some(View::Cluster) {
-                <ServerList ..server_list::Props::of(page) />
-            } else {
-                { diagram(page, motion) }
-            }
+            { diagram(page, motion) }
             { steps::Props::of(page).map_or_default(|props| html! { <StepList ..props /> }) }
         </>
     }

@@ -4,7 +4,6 @@ pub(super) mod client;
 pub(super) mod crash_test;
 mod notes;
 pub(super) mod run_title;
-pub(super) mod server_list;
 pub(super) mod servers;
 pub(super) mod stages;
 mod step_form;

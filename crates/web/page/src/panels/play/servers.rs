@@ -138,7 +138,7 @@ fn items(actions: &Actions, props: &Props, has_peers: bool) -> Vec<Html> {
 fn slow_down(actions: &Actions, node: Node) -> Html {
     // Twice this is below the default election timeout, so a slow leader keeps its quorum.
     let onclick = actions.clicking(move |actions| actions.play_line(format!("delay 400ms {node}")));
-    item("", words::compare::slow_down(node), Some(onclick))
+    item("", play::slow_down(node), Some(onclick))
 }
 
 /// Draws the buttons that bring back a server. Their keys keep a focused button from turning into *Replace*.

@@ -1,6 +1,7 @@
-//! The server panel: the selected server's storage, and its internals.
+//! The large panel: the whole cluster, the inside of the selected server, its sizes over time, or the messages.
 
 pub(crate) mod acts;
+mod head;
 pub(crate) mod hex;
 mod path;
 mod turns;
@@ -20,14 +21,13 @@ use crate::model::engine::inside::Inside;
 use crate::model::following::View;
 use crate::model::inspected::{Inspected, Panel};
 use crate::model::layout::Layout;
-use crate::model::page::{Page, PageEvent};
+use crate::model::page::Page;
 use crate::model::view_model::{Depth, Part};
 use crate::panels::text::ToHtml as _;
 use crate::words::{self, EngineText};
 
-use super::compare::{self, Comparison};
 use super::glyph::role_inline;
-use super::logs::{Cluster, Logs};
+use super::logs::{self, Logs};
 use super::messages::{self, Messages};
 use super::over_time::{self, OverTime};
 use super::play::servers;
@@ -48,7 +48,7 @@ pub(crate) struct Props {
     /// The user's selection.
     pub(crate) inspected: Inspected,
     /// The logs of all servers, while they are shown.
-    pub(crate) logs: Option<Cluster>,
+    pub(crate) logs: Option<logs::Props>,
     /// The picture of the storage, while it is shown.
     pub(crate) storage: Option<storage::Props>,
     /// The diagram of messages, while it is shown.
@@ -56,16 +56,11 @@ pub(crate) struct Props {
     pub(crate) writes: Rc<Vec<sim_view::WriteView>>,
     /// A story chooses the tab.
     pub(crate) is_story: bool,
-    /// The view, if the user can choose one.
-    pub(crate) view: Option<View>,
-    /// The large cluster picture, which takes the server's place.
-    pub(crate) cluster: Option<Html>,
-    /// The comparison of all servers, which takes its place too.
-    pub(crate) comparison: Option<compare::Props>,
-    /// So do the sizes over time.
+    pub(crate) view: View,
+    /// Whether the user can choose the view.
+    pub(crate) has_tabs: bool,
+    /// The sizes over time, while they are shown.
     pub(crate) over_time: Option<over_time::Props>,
-    /// Whether there are several servers.
-    pub(crate) has_peers: bool,
     /// The server of the stage, if the user has chosen another one.
     pub(crate) unseen: Option<sim_view::Node>,
     /// The actions on servers, where the user can act.
@@ -74,38 +69,21 @@ pub(crate) struct Props {
 
 impl Props {
     pub(crate) fn of(page: &Page) -> Props {
-        let mut logs = page.scene.as_ref().filter(|scene| !scene.logs.is_empty()).map(Cluster::of);
-        if let Some(cluster) = &mut logs {
-            point(cluster, page);
-        }
         Props {
             node: page.in_panel().cloned().map(Rc::new),
             depth: page.depth().cloned(),
             inspected: page.inspected.clone(),
-            logs,
+            logs: logs::Props::of(page),
             writes: page.scene.as_ref().map_or_default(|scene| scene.writes.clone()),
             messages: messages::Props::of(page),
             storage: storage::Props::of(page),
             is_story: page.navigation.layout == Layout::Story,
-            view: page.view(),
-            cluster: None,
-            comparison: compare::Props::of(page),
+            view: page.picture().unwrap_or(View::Inside),
+            has_tabs: page.view().is_some(),
             over_time: over_time::Props::of(page),
-            has_peers: page.servers.len() > 1,
             unseen: page.unseen_server(),
             controls: page.view().and_then(|_| servers::Props::of(page)),
         }
-    }
-}
-
-/// Highlights the entry that the story's step is about.
-pub(crate) fn point(cluster: &mut Cluster, page: &Page) {
-    let look = page.narration().and_then(|story| story.look.as_ref());
-    if let Some(look) =
-        look.filter(|look| look.index == page.inspected.entry && page.story.has_arrived())
-    {
-        cluster.focus = look.index;
-        cluster.pointed = [&look.holders[..], &[look.node]].concat();
     }
 }
 
@@ -113,96 +91,63 @@ pub(crate) fn point(cluster: &mut Cluster, page: &Page) {
 pub(crate) fn Server(props: &Props) -> Html {
     let (actions, engine, tab) = (use_actions(), use_engine(), props.inspected.tab);
     let Some(node) = &props.node else { return html! { <section class="server" /> } };
-    let head = match props.is_story {
-        true if props.comparison.is_some() => {
-            around("div", "server-head", vec![within("h2", "who", words::compare::TITLE)])
+    let view = props.view;
+    let head = match view {
+        _ if !props.is_story => head::draw(&actions, engine, props, node.node),
+        View::Inside => {
+            around("div", "server-head", vec![who(node), within("h3", "", engine.panel(tab))])
         }
-        true if matches!(tab, Panel::Logs | Panel::Messages) => Html::default(),
-        true => around("div", "server-head", vec![who(node), within("h3", "", engine.panel(tab))]),
-        false => path::draw(&actions, engine, props, node.node),
+        View::Cluster | View::OverTime | View::Messages => Html::default(),
     };
-    if let Some(cluster) = props.cluster.clone() {
-        return html! { <section class="server whole-cluster">{ head }{ cluster }</section> };
-    }
-    if props.view == Some(View::OverTime) {
-        return html! {
-            <section class="server" aria-label={words::over_time::TITLE.spoken()}>
-                { head }
-                <div id={storage::PANEL_ID} class="server-body" data-tab="over-time" tabindex="-1">
-                    if let Some(props) = props.over_time.clone() {
-                        <OverTime ..props />
-                    }
-                </div>
-            </section>
-        };
-    }
-    if let Some(comparison) = props.comparison.clone() {
-        let label = words::compare::TITLE.spoken();
-        return html! {
-            <section class="server" aria-label={label}>
-                { head }
-                <div
-                    id={storage::PANEL_ID}
-                    class="server-body"
-                    data-tab="servers"
-                    role="group"
-                    tabindex="0"
-                    aria-label={label}
-                >
-                    <Comparison ..comparison />
-                </div>
-            </section>
-        };
-    }
+    let is_inside = view == View::Inside;
+    let name = if is_inside { node.name.clone() } else { words::view(view, node.node) };
+    let label = if is_inside { engine.panel(tab).to_string() } else { name.clone() };
+    let sources = view.source().or(is_inside.then(|| tab.source()));
+    let exit = if let Condition::Failed { reason } = &node.condition { Some(reason) } else { None };
+    let exit = exit.filter(|_| matches!(view, View::Inside | View::Cluster));
     html! {
-        <section class="server" aria-label={node.name.clone()}>
+        <section class="server" aria-label={name}>
             { head }
             <div
                 id={storage::PANEL_ID}
                 class="server-body"
-                data-tab={tab.id()}
-                role="group"
+                data-tab={if is_inside { tab.id() } else { view.id() }}
+                role={if props.has_tabs && !props.is_story { "tabpanel" } else { "group" }}
                 tabindex="0"
-                aria-label={engine.panel(tab).spoken()}
+                aria-label={label}
             >
-                if let Condition::Failed { reason } = &node.condition {
+                if let Some(reason) = exit {
                     <p class="fatal">
                         <b>{ "✖ " }{ words::EXITED }</b>
                         { " " }
                         { linked(&actions, node.node, &reason.into()) }
                     </p>
                 }
-                if let Some(depth) = &props.depth {
-                    { inside(&actions, engine, props, node, depth) }
-                }
-                { source(tab.source(), DetailLevel::List) }
+                { picture(&actions, engine, props, node) }
+                { sources.map(|key| source(key, DetailLevel::List)) }
             </div>
         </section>
     }
 }
 
-#[derive(Properties, PartialEq)]
-struct PairProps {
-    shown: Panel,
-    is_story: bool,
-}
-
-/// Draws the title of Logs or Messages. In a story, the two pictures lead to each other.
-#[component]
-fn Pair(&PairProps { shown, is_story }: &PairProps) -> Html {
-    let (actions, engine) = (use_actions(), use_engine());
-    let title = |panel: Panel| match engine.panel(panel) {
-        name if panel == shown => html! { <h3>{ name.html() }</h3> },
-        _ if !is_story || !engine.facts.inside.contains(&panel) => Html::default(),
-        name => {
-            html! {
-                <button class="plain" onclick={actions.changing(move || PageEvent::Show(panel))}>
-                    { name.html() }
-                </button>
-            }
+fn picture(actions: &Actions, engine: &EngineText, props: &Props, node: &Rc<NodeView>) -> Html {
+    match props.view {
+        View::Cluster => props.logs.clone().map_or_default(|props| html! { <Logs ..props /> }),
+        View::Inside => {
+            props.depth.as_ref().map_or_default(|depth| inside(actions, engine, props, node, depth))
         }
-    };
-    html! { <div class="pair">{ title(Panel::Logs) }{ title(Panel::Messages) }</div> }
+        View::OverTime => {
+            props.over_time.clone().map_or_default(|props| html! { <OverTime ..props /> })
+        }
+        View::Messages => html! {
+            <div class="messages">
+                <header>{ messages::legend() }</header>
+                if let Some(props) = props.messages.clone() {
+                    <Messages ..props />
+                }
+            </div>
+        },
+    }
 }
 
 fn who(node: &NodeView) -> Html {
@@ -230,26 +175,6 @@ fn inside(
                 }
             }
         }
-        _ if tab == Panel::Messages => html! {
-            <div class="messages">
-                <header>
-                    <Pair shown={tab} is_story={props.is_story} />
-                    { messages::legend() }
-                </header>
-                if let Some(props) = props.messages.clone() {
-                    <Messages ..props />
-                }
-            </div>
-        },
-        _ if tab == Panel::Logs => html! {
-            if let Some(cluster) = props.logs.clone() {
-                <Logs
-                    {cluster}
-                    title={html! { <Pair shown={tab} is_story=true /> }}
-                    selected={node.node}
-                />
-            }
-        },
         _ if tab.is_box() => html! {
             if let Some(storage) = props.storage.clone() {
                 <OpenedBox

@@ -23,12 +23,11 @@ use prost::Message as _;
 use sim::base::Node;
 use sim::engine::etcd::wording::content_of;
 use sim::engine::etcd::{LOG_DIR, SNAP_DIR, logged};
-use sim::view::{Chain, Content, FileRun, LogView, TickKind, WalRow};
+use sim::view::{Chain, Content, Entries, LogView, TickKind, TileState, WalRow};
 
 pub(super) use self::tiles::fates;
 use super::{flipped_rows, pages, revisions};
-use crate::viewer::extents::in_file;
-use crate::viewer::log_files::Records as _;
+use crate::viewer::runs::mark_tails;
 
 /// Longest part of a frame that a row shows.
 const ROW_BYTES_MAX: u64 = 4_096;
@@ -62,8 +61,10 @@ pub(super) struct Log {
     overwritten: Vec<usize>,
     /// The snapshots that records name.
     snapshots: Vec<SnapName>,
-    /// Entries and commit index of the records before the first damaged one.
-    outline: LogView,
+    /// The terms of `entries`.
+    terms: Entries,
+    /// The commit index in the records before the first damaged one.
+    committed: u64,
 }
 
 /// The place at which the frames of a segment cannot be followed.
@@ -97,39 +98,31 @@ struct KnownRecord {
 }
 
 impl Cache {
-    /// Returns what an entry holds in the WAL that [`Cache::outline`] has read.
+    /// Returns what an entry holds in the WAL that [`Cache::on_disk`] has read.
     pub(super) fn content(&self, node: Node, disk: &Disk, index: u64) -> Option<Content> {
         let log = self.logs.get(&node)?;
-        log.content(disk, log.places.iter().rfind(|place| place.index == index)?)
+        log.content(disk, log.entry_at(index)?)
     }
 
-    /// Outlines the log that a startup would read: the entries after the newest snapshot that is committed and has a
-    /// readable file.
-    pub(super) fn outline(&mut self, node: Node, disk: &Disk) -> LogView {
+    /// Describes the log in a server's files.
+    pub(super) fn on_disk(&mut self, node: Node, disk: &Disk) -> LogView {
         let log = self.logs.get_or_default(node);
         log.follow(disk);
-        let mut outline = log.outline.clone();
-        let is_loaded =
-            |name: &&SnapName| name.index <= outline.committed && is_readable(disk, **name);
-        if let Some(name) = log.snapshots.iter().rfind(is_loaded) {
-            outline.sentinel = (name.index, name.term);
+        let base = log.snapshot(disk).map_or_default(|name| (name.index, name.term));
+        let mut entries = Entries { base, runs: log.terms.runs.clone() };
+        let survives = |index, _| log.entry_at(index).is_some_and(|it| log.survives(disk, it));
+        mark_tails(&mut entries, &survives, |run| run.is_synced = false);
+        let damage = log.damaged(disk).map(|(_, state)| match state == TileState::Torn {
+            true => sim::view::Damage::Torn,
+            false => sim::view::Damage::Corrupt,
+        });
+        LogView {
+            disk: entries,
+            damage,
+            purged_files: log.segments.first().map_or(0, |first| first.name.sequence),
+            committed: log.committed,
+            ..LogView::default()
         }
-        outline.terms.retain(|(last, _)| *last > outline.sentinel.0);
-        outline.stable = outline.last().0;
-        outline.is_damaged |= log.damage.is_some();
-        outline
-    }
-
-    /// Returns the entries in each segment of the WAL that [`Cache::outline`] has read, and the last synced entry.
-    pub(super) fn file_runs(&mut self, node: Node, disk: &Disk) -> (Vec<FileRun>, u64) {
-        let log = &*self.logs.get_or_default(node);
-        let of_segment = |(at, segment): (usize, &KnownSegment)| {
-            in_file(&segment.name.to_string(), log.runs(at))
-        };
-        let mut entries = log.entries.iter().map(|number| &log.places[*number]);
-        let synced =
-            entries.rfind(|place| log.survives(disk, place)).map_or(0, |place| place.index);
-        (log.segments.iter().enumerate().flat_map(of_segment).collect(), synced)
     }
 }
 
@@ -191,6 +184,19 @@ impl Log {
         }
     }
 
+    /// Returns the snapshot that a startup would load: the newest that is committed and has a readable file.
+    fn snapshot(&self, disk: &Disk) -> Option<SnapName> {
+        let is_loaded = |name: &SnapName| name.index <= self.committed && is_readable(disk, *name);
+        self.snapshots.iter().copied().rfind(is_loaded)
+    }
+
+    /// Finds the record of an entry that no later record replaces.
+    fn entry_at(&self, index: u64) -> Option<&KnownRecord> {
+        let index_of = |number: &usize| self.places[*number].index;
+        let at = self.entries.binary_search_by_key(&index, index_of).ok()?;
+        Some(&self.places[self.entries[at]])
+    }
+
     /// Whether the segments are the same files, and no more has changed than the end of the last known one.
     fn is_still_there(&self, found: &[KnownSegment]) -> bool {
         let is_same = |(at, (known, found)): (usize, (&KnownSegment, &KnownSegment))| {
@@ -232,22 +238,22 @@ impl Log {
         self.segments[index].end = start + at;
     }
 
-    /// Adds the next record to the outline. Returns its index if it is an entry before any damage.
+    /// Notes the next record. Returns its index if it is an entry before any damage.
     fn note(&mut self, record: &walpb::Record) -> Option<u64> {
         let is_sound = is_chained(record, self.crc) && has_known_type(record);
-        if !self.outline.is_damaged && !is_sound {
-            (self.outline.is_damaged, self.first_damaged) = (true, Some(self.places.len()));
+        if !is_sound {
+            self.first_damaged.get_or_insert(self.places.len());
         }
-        let data = record.data.clone().filter(|_| !self.outline.is_damaged)?;
+        let data = record.data.clone().filter(|_| self.first_damaged.is_none())?;
         match tick_kind(record) {
             TickKind::Entry => {
                 let entry = raftpb::Entry::decode(data).ok()?;
                 self.overwrite_from(entry.index);
-                self.outline.append(entry.index, entry.term);
+                self.terms.append(entry.index, entry.term);
                 return Some(entry.index);
             }
             TickKind::State => {
-                self.outline.committed =
+                self.committed =
                     raftpb::HardState::decode(data).map_or(0, |state| state.commit);
             }
             TickKind::Other => {}
@@ -268,7 +274,7 @@ impl Log {
 
     /// The number of an entry's newest record, or of the damaged record that makes the entry unreadable.
     fn number_of(&self, index: u64) -> Option<usize> {
-        let damaged = self.first_damaged.filter(|_| index > self.outline.last().0);
+        let damaged = self.first_damaged.filter(|_| index > self.terms.last().0);
         let index_of = |number: &usize| self.places[*number].index;
         let current = self.entries.binary_search_by_key(&index, index_of).ok();
         let replaced =

@@ -6,7 +6,7 @@ use disk::{Disk, FileId};
 use sim::view::{Content, Label, TickKind, WalRow};
 
 use super::{Log, mask_row, wal_row};
-use crate::viewer::extents::runs;
+use crate::viewer::runs::runs;
 use crate::viewer::log_files::{Location, Records};
 
 impl Records for Log {

@@ -16,8 +16,9 @@ const OVERWRITTEN_SEARCHED: usize = 4;
 impl Cache {
     /// Describes the WAL on one of a server's disks.
     pub(in super::super) fn disk_log(&mut self, subject: &Subject<'_>, disk: &Disk) -> DiskLog {
-        let snapshot = Some(self.outline(subject.node, disk).sentinel.0).filter(|index| *index > 0);
         let log = self.logs.get_or_default(subject.node);
+        log.follow(disk);
+        let snapshot = log.snapshot(disk).map(|name| name.index);
         let (synced, unsynced) = log.split(disk);
         let commit = synced.iter().rev().find_map(|place| log.commit(disk, place));
         let row = || Row::selecting(subject.query.entry).marking(snapshot);
@@ -145,7 +146,7 @@ impl Log {
     }
 
     /// Returns the segment and offset of the first damaged record, and the kind of damage.
-    fn damaged(&self, disk: &Disk) -> Option<((u64, u64), TileState)> {
+    pub(super) fn damaged(&self, disk: &Disk) -> Option<((u64, u64), TileState)> {
         let state = |is_torn| if is_torn { TileState::Torn } else { TileState::Corrupt };
         if let Some(place) = self.first_damaged.map(|number| &self.places[number]) {
             let row = self.row(disk, place, wal_row_without_fields)?;

@@ -1,0 +1,139 @@
+//! Builds the views of all logs, and of the messages that change them. Each engine's [`Reader`] reads one server.
+
+use ordered::{Map, Set};
+use sim::base::Node;
+use sim::engine::Message;
+use sim::machine::Machine;
+use sim::view::{Cargo, Content, Entries, LogView, Transit};
+use sim::world::World;
+
+use super::engine::{Caches, Views};
+use super::runs::{first_failing, mark_tails};
+
+/// The number of entries at the end of the longest log whose contents a view has.
+const NEWEST: u64 = 14;
+/// The same in a larger cluster, where reading them would slow down each frame.
+const NEWEST_OF_MANY: u64 = 4;
+const FEW_SERVERS: usize = 9;
+/// The most positions whose contents a view has.
+const CONTENTS_MAX: usize = 2 * 14;
+/// More messages in flight would hide the logs.
+const TRANSITS_MAX: usize = 12;
+
+/// An engine's functions that read logs.
+pub(super) struct Reader {
+    /// Reads a server's memory and disk. The caller adds what depends on other servers, and the contents.
+    pub(super) read: fn(&mut Caches, &World, &Machine) -> LogView,
+    /// Marks the conflicts in all logs, and adds what only the leader knows.
+    pub(super) compare: fn(&World, &mut [LogView]),
+    /// Whether a leader has committed a server's entry with this position and term.
+    pub(super) is_committed: fn(&World, Node, u64, u64) -> bool,
+    /// Reads an entry in memory.
+    pub(super) in_memory: fn(&Machine, u64) -> Option<Content>,
+    /// Reads an entry in the files that `read` has listed.
+    pub(super) on_disk: fn(&Caches, &Machine, u64) -> Option<Content>,
+    pub(super) cargo: fn(&Message) -> Option<Cargo>,
+}
+
+/// Describes all logs. They also have the content of the `selected` entry.
+pub(super) fn of_all(caches: &mut Caches, world: &World, selected: Option<u64>) -> Vec<LogView> {
+    let reader = &Views::of(world.spec()).logs;
+    let voters = super::voters(world);
+    let read = |machine: &Machine| LogView {
+        is_voter: voters.contains(&machine.node()),
+        has_lost_power: super::power_cut(world, machine).is_some(),
+        ..(reader.read)(caches, world, machine)
+    };
+    let mut logs: Vec<LogView> = world.machines().iter().map(read).collect();
+    (reader.compare)(world, &mut logs);
+    let positions = notable(&logs, selected);
+    for (log, machine) in logs.iter_mut().zip(world.machines()) {
+        let is_committed =
+            |position, term| (reader.is_committed)(world, machine.node(), position, term);
+        log.decided = decided(log, &is_committed);
+        mark_unsynced(log);
+        log.contents = contents(reader, caches, machine, log, &positions);
+    }
+    logs
+}
+
+/// Finds the last committed entry of a log.
+fn decided(log: &LogView, is_committed: &dyn Fn(u64, u64) -> bool) -> u64 {
+    let known = log.committed.min(log.last().0);
+    let later = log.current().runs.iter().rev().filter(|run| run.last > known);
+    let mut ends = later.filter_map(|run| {
+        let first = run.first.max(known + 1);
+        let end = first_failing(first, run.last, &|position| is_committed(position, run.term));
+        (end > first).then(|| end - 1)
+    });
+    ends.next().unwrap_or(known)
+}
+
+/// Marks the entries in memory that a power cut would lose.
+fn mark_unsynced(log: &mut LogView) {
+    let Some(mut memory) = log.memory.take() else { return };
+    let is_kept = |position, term| position <= log.disk.base.0 || log.has_synced(position, term);
+    mark_tails(&mut memory, &is_kept, |run| run.is_synced = false);
+    log.memory = Some(memory);
+}
+
+/// Returns the positions that can get a column of their own: near the end of a log, or at the start of a conflict.
+fn notable(logs: &[LogView], selected: Option<u64>) -> Vec<u64> {
+    let newest = if logs.len() <= FEW_SERVERS { NEWEST } else { NEWEST_OF_MANY };
+    let mut all = Set::new();
+    for entries in logs.iter().flat_map(|log| log.memory.iter().chain([&log.disk])) {
+        let positions = entries.runs.iter().rev().flat_map(|run| (run.first..=run.last).rev());
+        all.extend((0..newest).zip(positions).map(|(_, position)| position));
+        all.extend(entries.runs.iter().find(|run| run.is_conflict).map(|run| run.first));
+    }
+    let mut positions: Vec<u64> = all.iter().rev().take(CONTENTS_MAX).copied().collect();
+    positions.extend(selected.filter(|position| !positions.contains(position)));
+    positions
+}
+
+fn contents(
+    reader: &Reader,
+    caches: &Caches,
+    machine: &Machine,
+    log: &LogView,
+    positions: &[u64],
+) -> Vec<(u64, u64, Content)> {
+    let mut contents = Vec::new();
+    for &position in positions.iter().filter(|position| **position > log.setup) {
+        let term = |entries: &Entries| Some(entries.run_of(position)?.term);
+        let in_memory = log.memory.as_ref().and_then(term);
+        if let Some(term) = in_memory {
+            contents.extend((reader.in_memory)(machine, position).map(|it| (position, term, it)));
+        }
+        if let Some(term) = term(&log.disk).filter(|term| Some(*term) != in_memory) {
+            let content = (reader.on_disk)(caches, machine, position);
+            contents.extend(content.map(|it| (position, term, it)));
+        }
+    }
+    contents
+}
+
+/// Returns one message for each link: the next to arrive of those that change a log, or else of the others.
+pub(super) fn transits(world: &World) -> Vec<Transit> {
+    let reader = &Views::of(world.spec()).logs;
+    let is_news = |cargo: &Cargo| matches!(cargo, Cargo::Commit(_) | Cargo::Accepted(_));
+    let mut links: Map<(Node, Node), Transit> = Map::new();
+    for (id, flight) in world.network().flights() {
+        let link = (flight.from, flight.to);
+        let known = links.get(&link).map(|transit| &transit.cargo);
+        let has_room = known.map_or(links.len() < TRANSITS_MAX, is_news);
+        // A connection keeps its segments for a stopped server, which never reads them.
+        let is_stranded = flight.is_held() && !world.machine(flight.to).is_up();
+        if !has_room || is_stranded {
+            continue;
+        }
+        let cargo = (reader.cargo)(&flight.message);
+        if let Some(cargo) = cargo.filter(|cargo| known.is_none() || !is_news(cargo)) {
+            let arrives_ns = (!flight.is_held()).then_some(flight.arrives_ns);
+            let sent_ns = flight.sent_ns;
+            let transit = Transit { id, from: link.0, to: link.1, sent_ns, arrives_ns, cargo };
+            links.insert(link, transit);
+        }
+    }
+    links.values().cloned().collect()
+}
