@@ -96,10 +96,10 @@ const ARTICLES = {
       {
         async before(visitor) {
           await visitor.stage("Committed");
-          await visitor.press("Compare servers");
+          await visitor.press("Cluster");
         },
         text: "A quorum has it, so it is committed.",
-        picture: ".comparison",
+        picture: ".logs-row",
       },
     ],
     last: "Read /pet",
@@ -115,7 +115,7 @@ async function write(visitor, { title, notes }) {
     await note.before(visitor);
     await addNote(visitor, note);
   }
-  await page.locator(".server-head .view", { hasText: "Inside" }).click();
+  await visitor.tab("inside");
   await visitor.press("Play");
   await over(page);
   await act(visitor, "Read");

@@ -21,6 +21,7 @@ async function clientCard(visitor) {
 async function colors(visitor) {
   const { page } = visitor;
   for (const line of ["put cup milk", "put pet dog"]) await visitor.output(line);
+  await visitor.tab("inside");
   await page.locator(".inside .database .tile", { hasText: "pet=dog" }).waitFor();
   const hues = (value) =>
     page.evaluate((value) => {

@@ -164,7 +164,7 @@ async function framed({ page }, context) {
   await says(inside, "appends the entry");
   await inside.locator(".go > :last-child").click();
   await says(inside, "stores the entry and confirms");
-  for (const part of [".say", ".stage", ".logs-table"]) {
+  for (const part of [".say", ".stage", ".logs"]) {
     const { y, height } = await inside.locator(part).boundingBox();
     check(y + height <= 682, `${part} ends at ${y + height}`);
   }
@@ -177,7 +177,7 @@ async function framed({ page }, context) {
   await hasMoves(inside, 0);
   await play(inside, ["crash n2 during replication", "campaign n1"]);
   const bottom = (await inside.locator(".go").boundingBox()).y;
-  for (const part of [".news", ".logs-table"]) {
+  for (const part of [".news", ".logs"]) {
     const { y, height } = await inside.locator(part).boundingBox();
     check(y >= 0 && y + height <= bottom, `${part} is out of sight`);
   }

@@ -243,7 +243,7 @@ async function scrolledToDisk(visitor) {
   for (const part of [".cache .tile", ".logfile .file-name"]) await until(`${part} on the screen`, () => isOnTop(part));
   await visitor.page.locator(".disk h3 > button").last().click();
   await shows(visitor.page, ".crumb");
-  await until("the path on the screen", () => isOnTop(".server-head .who"));
+  await until("the path on the screen", () => isOnTop(".server-head .subview"));
 }
 
 async function scrolledToFirstFile(visitor) {
@@ -296,7 +296,11 @@ async function looks(visitor, screen) {
 }
 
 function inWorkbench(test, options) {
-  const begin = (visitor, context) => shows(visitor.page, ".node.leader[aria-selected=true]").then(() => test(visitor, context));
+  const begin = async (visitor, context) => {
+    await shows(visitor.page, ".node.leader[aria-selected=true]");
+    await visitor.tab("inside");
+    await test(visitor, context);
+  };
   return ({ address }) => visit({ address: `${address}#workbench` }, begin, options);
 }
 

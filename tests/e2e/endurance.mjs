@@ -44,7 +44,7 @@ else await visitor.output("load put key=user/{0..999} value=100B rate=200/s");
 await moment(1_000);
 await page.keyboard.press("/");
 await visitor.call("play", speed);
-const panels = ["Compare servers", "Raft log", "Write-ahead log", "Database", "Key index"];
+const panels = ["Cluster", "Raft log", "Write-ahead log", "Database", "Key index"];
 for (let minute = 0; minute < Number(minutes); minute += 1) {
   const panel = panels[minute % panels.length];
   await visitor.show(panel);

@@ -8,7 +8,7 @@ import { PAUSED_ENSEMBLE, PAUSED_ENSEMBLE_OF_FIVE } from "./starts.mjs";
 /** Opens a paused ensemble, and adds two clients: one owns a node, and the other watches it. */
 async function begin(visitor, link) {
   await visitor.call("load", link);
-  await visitor.page.locator("#internals-menu button", { hasText: "Ensemble" }).waitFor({ state: "attached" });
+  await visitor.cluster("ZooKeeper");
   await visitor.leader();
   await visitor.drawer("console");
   for (const line of ["as watcher on n1 addWatch /worker", "as worker on n2 connect -t 4s", "as worker create -e /worker ready"]) await visitor.output(line);
@@ -75,7 +75,7 @@ async function screens(visitor, screen) {
   const { page } = visitor;
   await begin(visitor, PAUSED_ENSEMBLE_OF_FIVE);
   await visitor.output("create /greeting hello");
-  for (const panel of ["Compare servers", "Sessions", "Leader and quorum", "Ensemble"]) {
+  for (const panel of ["Cluster", "Sessions", "Leader and quorum", "Ensemble"]) {
     await visitor.show(panel);
     await moment(300);
     await picture(visitor, screen, `ensemble-1-${panel.split(" ")[0].toLowerCase()}`);

@@ -8,7 +8,7 @@ import { PAUSED_ENSEMBLE, PAUSED_ETCD } from "./starts.mjs";
 
 const PHONE = { viewport: { width: 390, height: 844 }, colorScheme: "dark" };
 /** Labels of buttons and hints, none of which belongs in a picture. */
-const CONTROLS = /Compact keys|Compact the log|Defragment|Download|Damage|Internals|Steady load|Next|Drag to|Click an/;
+const CONTROLS = /Compact keys|Compact the log|Defragment|Download|Damage|Ready loop|Steady load|Next|Drag to|Click an/;
 
 /** Describes a PNG. A blank or unstyled picture has only grays. */
 export async function paintOf(png) {
@@ -32,7 +32,7 @@ function at(hash, test, options) {
   return ({ address }) => inWindow(async (context) => {
     await context.addInitScript(keepDrawing);
     const visitor = await Visitor.arrive(context, address + hash);
-    await visitor.page.locator("main :is(.storage-frame, [data-arrived=true])").first().waitFor();
+    await visitor.page.locator("main :is(.storage-frame, .logs, [data-arrived=true])").first().waitFor();
     await test(visitor, context);
     same(visitor.noise, [], "errors in the console");
   }, options);
@@ -111,7 +111,7 @@ async function everyView(visitor) {
     "Key index": "treeIndex",
     "Write-ahead log": "member/wal",
     "Database": "member/snap/db",
-    "Compare servers": "Log index",
+    "Cluster": "log index",
     "Messages": "heartbeats",
   };
   for (const [view, wanted] of Object.entries(views)) {
@@ -122,10 +122,8 @@ async function everyView(visitor) {
   await visitor.show("Key index");
   await page.getByText("All keys and values").click();
   await showsInBothWidths(visitor, "Share", "keyvalue");
-  for (const [view, wanted] of [["Cluster", "follower"], ["Over time", "To replay"]]) {
-    await page.locator(".server-head").getByRole("button", { name: view, exact: true }).click();
-    await showsInBothWidths(visitor, "Share", wanted);
-  }
+  await visitor.tab("over-time");
+  await showsInBothWidths(visitor, "Share", "To replay");
 }
 
 /** A tile's text and the number of tiles depend on the measured width, which no style sheet could correct. */

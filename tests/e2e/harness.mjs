@@ -342,10 +342,11 @@ export class Visitor {
     await stage.and(this.page.locator("[aria-current]")).waitFor();
   }
 
-  /** Clicks a button, which may be in a menu. */
+  /** Clicks a tab, or a button, which may be in a menu. */
   async press(name) {
     const { page } = this;
-    const [shown, listed] = [page.getByRole("button", { name, exact: true }), page.locator("[popover]").getByRole("button", { name, exact: true, includeHidden: true })];
+    const shown = page.getByRole("button", { name, exact: true }).or(page.getByRole("tab", { name, exact: true }));
+    const listed = page.locator("[popover]").getByRole("button", { name, exact: true, includeHidden: true });
     await shown.or(listed).first().waitFor({ state: "attached" });
     const button = ((await shown.count()) > 0 ? shown : listed).first();
     const menu = await button.evaluate((one) => one.closest("[popover]")?.id);
@@ -366,7 +367,7 @@ export class Visitor {
     return this.page.locator(".play-stages .sentence", { hasText }).waitFor({ timeout: PATIENCE_MS });
   }
 
-  /** Chooses an item of a menu: `cluster`, `page`, `speed`, `server`, `internals` or `damage`. */
+  /** Chooses an item of a menu: `cluster`, `page`, `speed`, `server` or `damage`. */
   async choose(menu, name) {
     await this.page.locator(`[popovertarget=${menu}-menu]`).click();
     await this.page.locator(`#${menu}-menu`).getByRole("button", { name, exact: true }).click();
@@ -388,22 +389,30 @@ export class Visitor {
     return this.page.locator("[popovertarget=cluster-menu]").getByText(text).waitFor();
   }
 
-  /** Chooses the inside of the selected server, so that no election or partition opens the cluster view. */
-  async stayInside() {
-    await this.choose("internals", /^(Messages|消息)$/);
-    await this.page.locator(".server-head .who > button").click();
-    await this.page.locator(".server-body[data-tab=storage]").waitFor();
+  /** Opens a tab of the workbench: `cluster`, `inside`, `over-time` or `messages`. */
+  async tab(view) {
+    const tab = this.page.locator(`[role=tab][data-view=${view}]`);
+    if ((await tab.getAttribute("aria-selected")) === "false") await tab.click();
+    await tab.and(this.page.locator("[aria-selected=true]")).waitFor();
   }
 
-  /** Shows the selected server's `Storage`, one of its boxes, or one of the internals. */
+  /** Shows `Cluster`, `Messages`, or a picture of the selected server: `Storage`, one of its boxes, or another. */
   async show(name) {
+    if (["Cluster", "Messages"].includes(name)) return this.tab(name.toLowerCase());
     const head = this.page.locator(".server-head");
-    await head.locator("[popovertarget=internals-menu]").waitFor();
-    if (await head.locator("#internals-menu").getByText(name, { exact: true }).count()) return this.choose("internals", name);
-    if (await this.page.locator(".whole-cluster, .comparison").count()) await this.stayInside();
-    if (name === "Storage") {
-      if (await head.locator(".crumb").count()) await head.locator(".who > button").click();
-      return this.page.locator(".server-body[data-tab=storage]").waitFor();
+    await head.waitFor();
+    // A crash test has no tabs.
+    if (await head.getByRole("tablist").count()) await this.tab("inside");
+    const box = head.locator(".small-boxes").getByRole("button", { name, exact: true });
+    if (!(await box.count()) && !(await this.page.locator(".server-body[data-tab=storage]").count())) {
+      await head.locator(".subview[data-panel=storage]").click();
+      await this.page.locator(".server-body[data-tab=storage]").waitFor();
+    }
+    if (name === "Storage") return;
+    const other = head.locator(".subview").and(head.getByRole("button", { name, exact: true }));
+    if (await other.count()) {
+      await other.click();
+      return other.and(head.locator("[aria-pressed=true]")).waitFor();
     }
     await this.page.locator(".small-boxes, .inside h3").getByRole("button", { name, exact: true }).click();
     await head.locator(".crumb", { hasText: name }).waitFor();

@@ -37,7 +37,7 @@ async function welcome({ page }) {
   await shows(page, "workbench");
   // The address follows the layout by a moment.
   await until("the address of the workbench", async () => (await hash(page)) === "#workbench");
-  await page.locator(".server .who", { hasText: "Inside n3" }).waitFor();
+  await page.locator(".logs-row.selected[data-server=n3]").waitFor();
   await page.locator("[data-drawer=console]").click();
   await page.locator(".transcript").waitFor();
   same(await page.locator(".transcript .asked > :nth-child(2)").allInnerTexts(), ["put greeting hello"], "one automatic write");
@@ -60,8 +60,8 @@ async function doors({ page }) {
   await page.locator(".run-steps", { hasText: "Restart" }).waitFor();
   same(await page.locator(".notice").count(), 0, "notices");
   await back();
-  await link(page, "Look inside a server").click();
-  await page.locator(".inside .logfile").and(page.locator("[data-layout=workbench] *")).waitFor();
+  await link(page, "Run your own cluster").click();
+  await page.locator("[data-layout=workbench] .logs").waitFor();
 }
 
 async function quorum({ page }) {
@@ -192,7 +192,7 @@ async function workbench(visitor) {
 
 async function menusFit({ page }) {
   await page.locator(".node.leader").waitFor();
-  await page.locator(".server-body .inside").waitFor();
+  await page.locator(".server-body .logs").waitFor();
   const openers = await page.locator("[popovertarget]:visible").all();
   check(openers.length > 5, `only ${openers.length} menus`);
   for (const opener of openers) {

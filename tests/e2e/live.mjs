@@ -39,8 +39,8 @@ async function followed(context, lab, printed) {
   await page.locator(".guest", { hasText: "owns lock" }).waitFor();
   await page.locator(".guest", { hasText: "watches" }).waitFor();
   check((await visitor.type("get lock")).includes("mine"), "the console reads what the program wrote");
-  await visitor.show("Compare servers");
-  await page.locator(".compared .entries").first().waitFor();
+  await visitor.show("Cluster");
+  await page.locator(".logged").first().waitFor();
   await picture(visitor, "desktop-light", "live");
   await watch.body.cancel();
   const send = (body, origin) => fetch(new URL("do", address), { method: "POST", body, headers: { origin } });

@@ -84,7 +84,7 @@ function misplaced() {
   // The hit test passes through a cluster view that takes no clicks.
   const pictures = seen(".stage > .picture .node");
   for (const one of pictures) one.style.pointerEvents = "auto";
-  const fixed = [".top :is(button, a)", ".timeline > button", ".acts button", ".server-head > button", ".small-boxes > button", "#prompt"];
+  const fixed = [".top :is(button, a)", ".timeline > button", ".acts button", ".views button", ".view-controls > button", ".small-boxes > button", "#prompt"];
   for (const one of [...seen(fixed.join()), ...seen(".node .name, .node .under")]) {
     // A narrow page is one column that scrolls. Its prompt stays on the screen, except on a phone on its side.
     scrollTo(0, 0);
@@ -175,7 +175,7 @@ async function mainStates(visitor, screen, context, address) {
   await page.locator(`#server-${leader}`).click();
   await picture(visitor, screen, "2-written");
   await accessible(visitor, "written");
-  for (const panel of ["Compare servers", "Write-ahead log", "Database", "Key index", "Raft log"]) {
+  for (const panel of ["Cluster", "Write-ahead log", "Database", "Key index", "Raft log"]) {
     await visitor.show(panel);
     await moment(200);
     const stops = page.locator(".after button:not([tabindex='-1'])");
@@ -253,8 +253,8 @@ export function illegible(selector) {
     while (walker.nextNode()) {
       const { data, parentElement: parent } = walker.currentNode;
       if (!data.trim() || getComputedStyle(parent).fill === "none" || !parent.checkVisibility({ opacityProperty: true, visibilityProperty: true })) continue;
-      // Messages in flight pass over each other.
-      if (parent.closest(".msg")) continue;
+      // Messages in flight pass over each other, and a screen reader's text is not drawn.
+      if (parent.closest(".msg, .transit, .only-heard")) continue;
       const range = new Range();
       range.selectNode(walker.currentNode);
       if (root.matches(".inside") && parseFloat(getComputedStyle(parent).fontSize) < 13) found.push(`${data} is small`);

@@ -166,7 +166,7 @@ export const moments = [
         await says(page, "n3 wins term 3");
         await arrived(page, 2);
         same((await visitor.state()).leader, "n3", "the next leader");
-        await page.locator(".logs-table").waitFor();
+        await page.locator(".logs").waitFor();
         await next(page);
         await page.getByRole("button", { name: "Skip" }).click();
         await says(page, "stale read");

@@ -306,7 +306,7 @@ function journey(claim, test, cluster, screen, options = {}) {
     else await settle(visitor, cluster);
     // Reading the state has made this a script, whose speed would be fixed.
     await visitor.choose("speed", "Auto: stage by stage");
-    await visitor.stayInside();
+    await visitor.tab("inside");
     await visitor.unfold();
     await test(visitor, cluster, context);
   };

@@ -581,8 +581,8 @@ async function screensOpen({ address }, { file }) {
   const shows = (link, find) =>
     withSharedRun(address + link, async ({ page }) => (await find(page)).waitFor({ timeout: 120_000 }));
   for (const [name, link] of Object.entries(panels)) {
-    const panel = `.worlds[data-panel=${name.toLowerCase().replace("logs", "servers")}]`;
-    await shows(link, (page) => page.locator(`${panel} :is(.opened-box, .storage-frame, .comparison)`));
+    const panel = `.worlds[data-panel=${name.toLowerCase().replace("logs", "cluster")}]`;
+    await shows(link, (page) => page.locator(`${panel} :is(.opened-box, .storage-frame, .logs)`));
   }
   const grid = (page) => page.locator(".crash-test[data-done=true]", { hasText: "put pet cat" });
   await shows(crash_test, grid);

@@ -146,10 +146,10 @@ export const sharing = [
         await inWindow(async (context) => {
           const framed = await Visitor.arrive(context, source);
           await until("the moment", async () => (await framed.state()).event === event);
-          await framed.page.locator(".worlds .inside").waitFor();
+          await framed.page.locator(".worlds .logs").waitFor();
           same(await framed.page.locator(".play-client, .console, .log").count(), 0, "controls beside the run");
           await framed.page.locator(".way [aria-current]").waitFor();
-          await framed.page.locator(".server-tabs [data-name=n1]").click();
+          await framed.page.locator("[data-server=n1] .logs-who").click();
           const kept = await framed.page.evaluate(async () => [(await indexedDB.databases()).length, localStorage.length]);
           same(kept, [0, 0], "databases and entries that it stored");
           const whole = await framed.page.locator("a.brand").getAttribute("href");

@@ -66,32 +66,29 @@ async function toTheSource(visitor, screen) {
   await looked(visitor, screen, "sandbox");
 }
 
-/** The terms of each server's entries, which have a column each. Runs in the page. */
+/** Returns the terms of each server's entries in a figure. Runs in the page. */
 function terms() {
-  const term = (cell) => cell.querySelector("b")?.textContent ?? "";
-  return [...document.querySelectorAll(".logs-row .terms")].map((row) => [...row.children].map(term).join(""));
+  const ofRow = (row) => [...row.querySelectorAll(".logged > b")].map((term) => term.textContent).join("");
+  return [...document.querySelectorAll(".logs-row")].map(ofRow);
 }
 
-/** Returns each server's terms in Compare servers, with one digit for each entry after the snapshot. */
-function comparedTerms() {
-  const digits = (bar) => bar.classList.value.match(/\bt(\d)\b/)[1].repeat(bar.dataset.last - bar.dataset.first + 1);
-  const logs = [...document.querySelectorAll(".compared svg.log")];
-  return logs.map((log) => [...log.querySelectorAll(".entries")].map(digits).join(""));
+/** Returns the number of each server's entries. Runs in the page. */
+function lengths() {
+  const length = ({ dataset }) => dataset.last - dataset.first + 1;
+  const ofRow = (row) => [...row.querySelectorAll(".logged")].reduce((sum, tile) => sum + length(tile), 0);
+  return [...document.querySelectorAll(".logs-row")].map(ofRow);
 }
 
-/** Figure 7's story hides the forecast, and selects entries. This story does neither. */
+/** Figure 7's story hides the forecast. This story does not. */
 async function forecasts(visitor) {
   const text = await readFile("www/scenarios/figure-7.scn", "utf8");
   const logs = text.split("\n").filter((line) => /^(cluster|log) /.test(line));
-  for (const [server, verdict] of [
-    ["n7", /Could n7 win an election\?No.*n7 is down/],
-    ["n3", /Could n3 win an election\?Yes.*it gets 6 votes and needs 4/],
-  ]) {
-    const lines = ["1ms crash n7", `20ms look logs ${server} note 'Who can win?'`, "30ms end"];
-    await visitor.call("load", [...logs, ...lines].join("\n"));
-    await visitor.page.locator("[data-layout=story]").getByRole("button", { name: "Next" }).click();
-    await reads(visitor.page, ".logs .forecast", verdict);
-  }
+  const lines = ["1ms crash n7", "20ms look logs n3 note 'Who can win?'", "30ms end"];
+  await visitor.call("load", [...logs, ...lines].join("\n"));
+  await visitor.page.locator("[data-layout=story]").getByRole("button", { name: "Next" }).click();
+  await reads(visitor.page, "[data-server=n3] .forecast", "can win");
+  await reads(visitor.page, "[data-server=n6] .forecast", "cannot win");
+  same(await visitor.page.locator("[data-server=n7] .forecast").count(), 0, "forecasts for a server that is down");
 }
 
 async function figures(visitor, screen) {
@@ -99,8 +96,9 @@ async function figures(visitor, screen) {
   await story(visitor, "figure-7", "20ms");
   await reads(page, ".run-title", "Figure 7");
   const paper = ["111445566", "1114", "11144556666", "111445566677", "1114444", "11122233333", "1114455666"];
-  await visitor.press("Compare servers");
-  await until("the logs in Compare servers", async () => (await page.evaluate(comparedTerms)).join() === paper.join());
+  await visitor.press("Cluster");
+  const entries = paper.map((log) => log.length).join();
+  await until("the logs in the workbench", async () => (await page.evaluate(lengths)).join() === entries);
   await looked(visitor, screen, "figure-7");
   await page.evaluate(() => (location.hash = "#figure-7/1"));
   await until("the logs of Figure 7", async () => (await page.evaluate(terms)).join() === paper.join());
@@ -111,7 +109,7 @@ async function figures(visitor, screen) {
   await page.evaluate(() => (location.hash = "#shorter-log/4"));
   await reads(page, ".beside article:nth-child(1)", /With the bug.*Violated: /);
   await reads(page, ".beside article:nth-child(2)", /Without the bug.*No invariant is violated/);
-  await page.locator(".beside .terms .differs").first().waitFor();
+  await page.locator(".beside .differs").first().waitFor();
   await looked(visitor, screen, "shorter-log");
 }
 

@@ -28,6 +28,7 @@ const over = (page) => page.locator(".play-stages[data-over=true]").waitFor();
 async function share(visitor) {
   const { page } = visitor;
   await visitor.says("n2 is the leader");
+  await visitor.tab("inside");
   await press(visitor, "Write");
   await press(visitor, "Write");
   await visitor.stage("Written");

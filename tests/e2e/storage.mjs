@@ -26,6 +26,7 @@ const holds = (page, part, labels) =>
 async function powerCut(visitor) {
   const { page } = visitor;
   await visitor.call("load", PETS);
+  await visitor.tab("inside");
   // A phone shows the cluster picture only with the unfolded steps, and the key works on every screen.
   await page.locator("#server-n1").waitFor({ state: "attached" });
   await page.keyboard.press("1");
@@ -78,6 +79,7 @@ async function reloaded(visitor) {
   await visitor.hurry();
   for (const line of ["put pet otter", "put city oslo"]) await visitor.output(line);
   await page.locator("#server-n3").click();
+  await visitor.tab("inside");
   await page.getByRole("heading", { name: "Inside n3" }).waitFor();
   const before = await drawn();
   await page.reload();
@@ -88,6 +90,7 @@ async function reloaded(visitor) {
 async function armed(visitor) {
   const { page } = visitor;
   await visitor.call("load", "cluster etcd nodes=1 seed=1\n2s crash n1 during wal-append\n3s put pet dog\n4s restart n1\n9s end\n");
+  await visitor.tab("inside");
   await page.locator(".inside:not(.off) .memory", { hasText: "not started" }).waitFor();
   await page.locator(".timeline .planned", { hasText: "restart n1" }).waitFor();
   await visitor.goTo(2_500);
@@ -106,6 +109,7 @@ async function compacted(visitor) {
   const { page } = visitor;
   const lines = ["1s load put key=k/{0..3} rate=200/s count=100", "2s put a-rather-long-key a-rather-long-value", "3s snapshot take n1", "3.5s raft compact n1 100"];
   await visitor.call("load", `cluster etcd nodes=1 seed=1\n${lines.join("\n")}\n`);
+  await visitor.tab("inside");
   await visitor.goTo(3_700);
   await page.locator(".inside .memory-log .amount", { hasText: "5 entries, down from 105" }).waitFor();
   same(await page.locator(".inside .sentinel code").textContent(), "100", "the sentinel");
@@ -115,6 +119,7 @@ async function compacted(visitor) {
 async function texts(visitor) {
   const { page } = visitor;
   await visitor.call("load", "cluster etcd nodes=1 seed=1\n1s load put key=k/{100..399} rate=1000/s count=300\n");
+  await visitor.tab("inside");
   await visitor.goTo(2_000);
   await visitor.output("put 'z<b>' '<img>&'");
   await until("the newest entry", async () => (await page.locator(".inside .logfile .tile code").last().textContent()) === "z<b>=<img>&");
@@ -127,6 +132,7 @@ async function texts(visitor) {
 async function tree(visitor) {
   const { page } = visitor;
   await visitor.call("load", "cluster zookeeper nodes=3 seed=1\n1s create /pet cat\n2s stop all\n2.1s restart all\n4s set /pet dog\n");
+  await visitor.tab("inside");
   await visitor.goTo(4_500);
   await holds(page, ".tree", ["dog"]);
   await holds(page, ".logfile", ["/pet=cat", "/pet=dog"]);

@@ -70,7 +70,7 @@ function onScreen() {
     undrawn: all(".say h2 [data-ref]").filter((one) => !isDrawn(one)).map((one) => one.dataset.ref),
     tooSmall: [...new Set(all(":is(.say, .worlds, .way) *:not(kbd, .msg *)").filter((one) => hasText(one) && size(one) < 12.95).map((one) => `${one.textContent} ${size(one)}`))],
     // Only labels may be smaller than 16 px.
-    smallValues: [...new Set(all(":is(.picked > p, .inside .note, .tile:not(.run) code:not(.other), .logs-table:not(.dense) .pill) :not(small), .inside .note")
+    smallValues: [...new Set(all(":is(.picked > p, .inside .note, .tile:not(.run) code:not(.other)) :not(small), .inside .note, .logged > b")
       .filter((one) => hasText(one) && size(one) < 15.95).map((one) => `${one.textContent} ${size(one)}`))],
     answers: texts(".answers button:not(:has(code))"),
     verdict: texts(".answers b"),

@@ -91,12 +91,13 @@ async function everyView(visitor, screen, engine) {
     await visitor.show(box);
     await look(box, ".opened-box > :not(.heading):visible");
   }
-  for (const name of await page.locator("#internals-menu button").allTextContents()) {
+  await visitor.show("Storage");
+  for (const name of [...(await page.locator(".subview:not([data-panel=storage])").allTextContents()), "Messages"]) {
     await visitor.show(name);
     await look(name, ".server-body > :not(.sources)");
   }
   await visitor.press("Cluster");
-  await look("cluster", ".whole-cluster .node");
+  await look("cluster", ".logs-row");
   for (const form of ["Edit", "Add a step", "Change a setting"]) {
     await visitor.press(form);
     await look(form, ".step-form");

@@ -44,7 +44,7 @@ const TASKS = {
     for (const name of ["n1", "n2", "n3"]) await shows(page, `#server-${name}`, "owl");
   },
   async "early-answer-fixed"(page) {
-    const red = page.locator(".compared .entries", { hasText: "red" });
+    const red = page.locator(".on-disk .logged", { hasText: "red" });
     await red.waitFor();
     await power(page, "n1", "Restart");
     await red.waitFor({ state: "detached" });
@@ -59,7 +59,7 @@ const TASKS = {
     await visitor.stage("Synced");
     await visitor.press("Crash all servers");
     await page.locator(".node:not(.down)").first().waitFor({ state: "detached" });
-    const synced = page.locator(".compared .entries:not(.unsynced)", { hasText: "flat" });
+    const synced = page.locator(".on-disk .logged:not(.unsynced)", { hasText: "flat" });
     same(await synced.count(), 1, "the disks that have the write");
   },
   async "snapshot-and-tail"(page) {

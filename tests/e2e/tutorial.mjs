@@ -35,7 +35,7 @@ export async function closeBox(page) {
 }
 
 /** The buttons that start no action in the cluster. */
-const WITHOUT_STAGES = ["Over time", "Steady load…", "Run the load", "Inside n2", "Share", "What if…", "Edit"];
+const WITHOUT_STAGES = ["Cluster", "Over time", "Steady load…", "Run the load", "Inside n2", "Share", "What if…", "Edit"];
 
 /** Goes to the last step with this name. */
 export async function openLastStep(visitor, name) {

@@ -67,24 +67,23 @@ async function crashEarlier(reader, screen) {
   same(reader.noise, [], "errors in the browser's console");
 }
 
-async function largeCluster(visitor, screen) {
+async function wholeCluster(visitor, screen) {
   const { page } = visitor;
   await visitor.says("n2 is the leader");
   await press(visitor, "Crash");
   await visitor.stage("Election");
   const [candidate] = (await page.locator(".play-stages .sentence").innerText()).match(/n\d/);
-  await page.locator(`.whole-cluster #server-${candidate}.candidate`).waitFor();
+  await page.locator(`.logs-row.candidate[data-server=${candidate}] .vote`).waitFor();
   await picture(visitor, screen, "cluster-election");
   await visitor.stage("Power cut");
-  await shows(page, ".who", "Inside n2");
-  await visitor.press("Cluster");
-  await page.locator(".whole-cluster #server-n3").click();
+  await shows(page, "[data-server=n2] .in-memory", "Lost in the crash");
+  await page.locator("[data-server=n3] .logs-who").click();
   await fromTopBar(visitor, "Share");
   const reader = await Visitor.arrive(page.context(), await page.locator(".link-box input").inputValue());
-  await reader.page.locator(".worlds #server-n3").waitFor();
+  await reader.page.locator(".worlds [data-server=n3]").waitFor();
   await reader.whatIf();
-  await reader.page.locator(".whole-cluster #server-n3[aria-selected=true]").waitFor();
-  await accessible(reader, "the large cluster");
+  await reader.page.locator(".logs-row.selected[data-server=n3]").waitFor();
+  await accessible(reader, "the whole cluster");
 }
 
 async function byKeyboard(visitor) {
@@ -183,7 +182,7 @@ export const whatIf = [
     },
     {
       claim: `cluster view: it opens for an election, and a link keeps a chosen view (${screen})`,
-      test: fromLink((visitor) => largeCluster(visitor, screen), { viewport }),
+      test: fromLink((visitor) => wholeCluster(visitor, screen), { viewport }),
     },
   ]),
   { claim: "what if: the keyboard keeps its place in a step's form", test: inWorkbench(byKeyboard) },

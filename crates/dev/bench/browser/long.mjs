@@ -66,7 +66,7 @@ async function inPage(visitor, text, events) {
   const rewinds = [];
   for (const part of REWOUND_TO) rewinds.push(await seconds(() => visitor.call("seek", Math.round(part * events))));
   results["rewind s"] = Math.max(...rewinds);
-  const overTime = visitor.page.getByRole("button", { name: "Over time", exact: true });
+  const overTime = visitor.page.getByRole("tab", { name: "Over time", exact: true });
   if (text.includes(" for=") && (await overTime.count()) > 0) {
     await overTime.click();
     await visitor.page.locator("[data-growing=false] .size-lane select").first().waitFor({ state: "attached" });

@@ -142,10 +142,10 @@ const CASES = [
   { name: "open", measure: opening },
   ...[25, 101].map((nodes) => ({
     name: `frame/${nodes}`,
-    measure: (address) => frames(address, `${nodes}-servers`, `etcd nodes=${nodes}`, 100, "1/10", "Compare servers"),
+    measure: (address) => frames(address, `${nodes}-servers`, `etcd nodes=${nodes}`, 100, "1/10", "Cluster"),
   })),
   ...[
-    ["etcd", "etcd nodes=5", "Compare servers", "Write-ahead log", "Database", "Key index", "Raft log"],
+    ["etcd", "etcd nodes=5", "Cluster", "Write-ahead log", "Database", "Key index", "Raft log"],
     ["zookeeper", "zookeeper nodes=5 tickTime=500ms", "Ensemble", "Transaction log"],
   ].flatMap(([engine, cluster, ...own]) =>
     ["Storage", "Messages", ...own].map((panel) => ({

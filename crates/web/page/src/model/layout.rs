@@ -12,7 +12,7 @@ use web_protocol::{Opening, RunKind};
 
 use super::address::{Address, Place};
 use super::directory::Directory;
-use super::following::View;
+use super::following::{Chosen, View};
 use super::inspected::Panel;
 use super::over_time::Choice;
 use super::page::Page;
@@ -204,6 +204,7 @@ impl Page {
     pub(super) fn leave(&mut self, layout: Layout) {
         self.note_own_screen();
         (self.scene, self.storage, self.opening, self.refusal) = (None, None, None, None);
+        self.chosen = Chosen::in_view(None);
         self.missing = None;
         self.navigation.link = LinkState::Shown;
         if self.navigation.origin == Origin::Draft {

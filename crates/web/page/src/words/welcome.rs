@@ -31,8 +31,8 @@ pub(crate) const TO_GROWTH: [Text; 3] = [
 ];
 pub(crate) const TO_SERVER: [Text; 3] = [
     text!("Workbench"),
-    text!("Look inside a server"),
-    text!("Write a key, crash a server, and see its memory and its disk."),
+    text!("Run your own cluster"),
+    text!("Write a key, crash a server, and see every memory and disk."),
 ];
 pub(crate) const TO_EXAMPLE: [Text; 3] = [
     text!("Shared run · 2 min"),

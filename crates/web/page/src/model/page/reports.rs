@@ -118,8 +118,7 @@ impl Page {
             }
         } else {
             // The workbench's tab stays open for its next cluster.
-            let stays = self.navigation.layout == Layout::Workbench && self.scene.is_some();
-            self.chosen = Chosen::in_view(self.chosen.view.filter(|_| stays));
+            self.chosen = Chosen::in_view(self.chosen.view.filter(|_| self.navigation.layout == Layout::Workbench));
             self.copies.is_open = false;
             if opening == Opening::New && self.kind == RunKind::Own {
                 self.copies.own_cluster = None;
