@@ -7,6 +7,7 @@
 
 import { session } from "./session.mjs";
 import { survival } from "./survival.mjs";
+import { cluster } from "./cluster.mjs";
 import { course } from "./course.mjs";
 import { tryIt } from "./try-it.mjs";
 import { tutorial } from "./tutorial.mjs";
@@ -64,7 +65,7 @@ const GROUPS = {
   phoneLessons, textSizes, calm, reopening, typing,
   looks, languages, layouts, manual, sources, live, requests, moments, pictures, panels, storage, workbench, sharing,
   steps, whatIf, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs,
-  overTime, articles, twoLists, large, figures, offline, building, session,
+  cluster, overTime, articles, twoLists, large, figures, offline, building, session,
 };
 
 const all = Object.entries(GROUPS).flatMap(([group, cases]) => cases.map((one) => ({ ...one, group })));

@@ -260,7 +260,7 @@ const DRAWN = [
   ["inside-the-wal/5", ".sectors .missing", "only zeros"],
   ["inside-the-wal/7", ".named-fields td", "value bat"],
   ["snapshot-and-tail/1", ".note.limit", "1001"],
-  ["far-behind/2", ".compacted", "discarded"],
+  ["far-behind/2", ".logs-hollow", "compacted"],
   ["raft-log/8", ".array-name", "Compact(10)"],
   ["file-size/4", ".jobs [aria-current]", "queued"],
   ["etcd-and-zookeeper/2", ".tree .lost", "/pet=cat"],

@@ -7,9 +7,10 @@ import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import sharp from "sharp";
 import { Visitor, check, closeBrowser, inWindow, moment, serve } from "./harness.mjs";
+import { showScreen } from "./cluster.mjs";
 import { keepDrawing, saved } from "./figures.mjs";
 import { choose, runLoad, says } from "./over-time.mjs";
-import { closeBox, failCrashTest, followTutorial, moveLater, openLastStep, openStep, played } from "./tutorial.mjs";
+import { failCrashTest, followTutorial, moveLater, openLastStep, openStep, played } from "./tutorial.mjs";
 
 const LAPTOP = { width: 1280, height: 720 };
 /** The size that index.html states for a link's preview. */
@@ -81,7 +82,7 @@ async function animation(visitor, address) {
   await record(3000);
   await visitor.show("Write-ahead log");
   await record(2500);
-  await closeBox(page);
+  await visitor.show("Cluster");
   await press("Crash all servers");
   await record(3000);
   await press("Restart all servers");
@@ -114,6 +115,7 @@ async function card(visitor, address) {
 async function layouts(visitor, address) {
   const { page } = visitor;
   await fillDisk(visitor, address);
+  await visitor.show("Storage");
   for (const action of ["Snapshot", "Write"]) await played(page, () => visitor.press(action));
   await visitor.stage("Written");
   await save(page, "storage.png");
@@ -155,6 +157,12 @@ async function lesson(visitor, address) {
   await savePicture(page, "Save picture", "lesson-picture.png");
 }
 
+async function cluster(visitor, address) {
+  await visitor.page.goto(`${address}#workbench`);
+  await showScreen(visitor, "conflict");
+  await save(visitor.page, "cluster.png");
+}
+
 async function crashTest(visitor, address) {
   await failCrashTest(visitor, address);
   await save(visitor.page, "crash-test.png");
@@ -164,6 +172,7 @@ const SETS = {
   tutorial: (visitor, address) => followTutorial(visitor, address, (name) => save(visitor.page, name)),
   animation,
   layouts,
+  cluster,
   "over-time": overTime,
   lesson,
   "crash-test": crashTest,

@@ -20,13 +20,13 @@ function shows(page, text) {
   return until(`"${text}" on the screen`, async () => squeezed(await page.locator("body").innerText()).includes(squeezed(text)));
 }
 
-/** Starts an action of the workbench, and waits until its last stage has played. */
+/** Starts an action of the workbench, and waits until its last stage has played, or a fault has left the run paused. */
 export async function played(page, start) {
   const stages = page.locator(".play-stages");
   const before = await stages.getAttribute("data-action");
   await start();
   await until("the action to begin", async () => (await stages.getAttribute("data-action")) !== before);
-  await page.locator(".play-stages[data-over=true]").waitFor({ timeout: PATIENCE_MS });
+  await page.locator(".play-stages[data-over=true], .timeline .play.strong").first().waitFor({ timeout: PATIENCE_MS });
 }
 
 export async function closeBox(page) {

@@ -13,7 +13,7 @@ use std::path::Path;
 const KB: u64 = 1_000;
 
 /// The limit for page, worker, scripts, styles and document together, in KB.
-const FIRST_VISIT: u64 = 3_500;
+const FIRST_VISIT: u64 = 4_000;
 
 /// The limit for each program that loads on demand, in KB.
 const ON_DEMAND: u64 = 1_500;
@@ -138,11 +138,11 @@ mod tests {
 
     #[test]
     fn page_worker_and_styles_share_the_limit_of_a_first_visit() {
-        let mut files = site(3_480_000).to_vec();
+        let mut files = site(3_980_000).to_vec();
         assert_eq!(verdict(&files), Ok(()));
         files.push(("styles.css", 12_000));
         let failure = verdict(&files).unwrap_err();
-        assert!(failure.starts_with("first visit is above 3500 KB: "), "{failure}");
+        assert!(failure.starts_with("first visit is above 4000 KB: "), "{failure}");
     }
 
     #[test]

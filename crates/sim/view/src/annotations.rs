@@ -133,3 +133,10 @@ pub struct Tally {
     /// Every voter: those that granted, in order of arrival, then those that refused, then those not heard from.
     pub votes: Vec<(Node, Option<bool>)>,
 }
+
+impl Tally {
+    /// Counts the votes for the candidate.
+    pub fn granted(&self) -> usize {
+        self.votes.iter().filter(|(_, vote)| *vote == Some(true)).count()
+    }
+}

@@ -32,6 +32,8 @@ pub struct ClusterView {
     pub voters: Vec<Node>,
     /// Whether a link loses, delays or otherwise disturbs messages, or is cut in one direction.
     pub has_link_faults: bool,
+    /// The sender and the receiver of each direction that is cut on its own.
+    pub cuts: Vec<(Node, Node)>,
     /// The servers with a delay on all their messages.
     pub slowed: Vec<Node>,
     /// The in-flight messages, oldest first.

@@ -5,7 +5,6 @@ use std::rc::Rc;
 use phrase::Phrase;
 use yew::prelude::*;
 
-use crate::model::layout::Layout;
 use crate::actions::directory_viewer::importer;
 use crate::actions::files::use_drop;
 use crate::actions::language::{self, Language};
@@ -14,6 +13,7 @@ use crate::actions::{
 };
 use crate::bridge::{Bridge, WorkerMessage};
 use crate::model::cluster::motion::SharedMotion;
+use crate::model::layout::Layout;
 use crate::model::page::{Page, PageEvent};
 use crate::panels::directory::ReadingCard;
 use crate::panels::source::Sources;

@@ -100,9 +100,13 @@ async fn the_tail_of_an_old_leader_is_marked_with_its_term_and_read_as_a_sentenc
     let screen = mounted(scenario).await;
     assert_eq!(tiles(&screen, "n1", ".conflict"), ["9-9", "9-9"]);
     assert_eq!(screen.texts(".in-memory .conflict > *"), ["pet=cat", "term 2"]);
-    assert_eq!(screen.texts("[data-server=n2] .in-memory [data-first='9'] > *"), ["empty", "term 3"]);
+    assert_eq!(
+        screen.texts("[data-server=n2] .in-memory [data-first='9'] > *"),
+        ["empty", "term 3"]
+    );
     let sentence = screen.attributes("[data-server=n1] .logs-who", "aria-description").concat();
-    let facts = ["cut off", "It has committed up to entry 8.", "The leader does not have its entry 9."];
+    let facts =
+        ["cut off", "It has committed up to entry 8.", "The leader does not have its entry 9."];
     assert!(facts.iter().all(|fact| sentence.contains(fact)), "{sentence}");
 }
 

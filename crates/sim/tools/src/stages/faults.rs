@@ -84,6 +84,18 @@ pub(super) fn injected(world: &World, fault: &Fault, node: Option<Node>) -> Opti
             StageName::SlowedDown,
             say!("Every message between {slowed} and another server now takes {time} longer."),
         ),
+        Fault::Cut(cut) if let Links::Between(one, other) = cut.links => {
+            of_cluster(StageName::Command, say!("No message can pass between {one} and {other}."))
+        }
+        Fault::Cut(cut) if let Links::From(from, to) = cut.links => {
+            of_cluster(StageName::Command, say!("No message from {from} can reach {to}."))
+        }
+        Fault::Mend(mend)
+            if let Links::Between(one, other) = mend.links
+                && !world.network().is_cut(one, other) =>
+        {
+            of_cluster(StageName::Command, say!("{one} and {other} can reach each other again."))
+        }
         Fault::Heal(_) => {
             of_cluster(StageName::Healed, say!("The network delivers all messages again."))
         }

@@ -6,6 +6,7 @@ use sim::base::{Node, print_duration};
 use sim::engine::Command;
 use sim::fault::{Chosen, Crash, Deliver, Lose};
 use sim::machine::Survivors;
+use sim::rule::Links;
 use sim::scenario::word::quoted;
 use sim::scenario::{Action, ClientAction, Fault, LoadCommand, LoadEnd, Target};
 use sim::view::Label;
@@ -153,6 +154,13 @@ fn of_fault(fault: &Fault) -> Option<Phrase> {
             say!("step" => "Split the network: {}", Phrase::join(sides, phrase::Text::of(" | ")))
         }
         Fault::Delay(delay) => say!("step" => "Slow down {}", slowed(delay)?.0),
+        Fault::Cut(cut) if let Links::Between(one, other) = cut.links => {
+            say!("Cut {one} ↔ {other}")
+        }
+        Fault::Cut(cut) if let Links::From(from, to) = cut.links => say!("Cut {from} → {to}"),
+        Fault::Mend(mend) if let Links::Between(one, other) = mend.links => {
+            say!("Restore {one} ↔ {other}")
+        }
         Fault::Heal(_) => say!("step" => "Heal the network"),
         Fault::Hold(hold) => say!("step" => "Hold message {}", hold.message),
         Fault::Twin(twin) => say!("step" => "Duplicate message {}", twin.message),

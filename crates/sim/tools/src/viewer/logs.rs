@@ -10,13 +10,13 @@ use sim::world::World;
 use super::engine::{Caches, Views};
 use super::runs::{first_failing, mark_tails};
 
-/// The number of entries at the end of the longest log whose contents a view has.
+/// The number of entries at the end of each log whose contents a view has.
 const NEWEST: u64 = 14;
 /// The same in a larger cluster, where reading them would slow down each frame.
 const NEWEST_OF_MANY: u64 = 4;
 const FEW_SERVERS: usize = 9;
-/// The most positions whose contents a view has.
-const CONTENTS_MAX: usize = 2 * 14;
+/// The most such positions of all logs together.
+const CONTENTS_MAX: usize = 28;
 /// More messages in flight would hide the logs.
 const TRANSITS_MAX: usize = 12;
 
@@ -47,14 +47,29 @@ pub(super) fn of_all(caches: &mut Caches, world: &World, selected: Option<u64>) 
     let mut logs: Vec<LogView> = world.machines().iter().map(read).collect();
     (reader.compare)(world, &mut logs);
     let positions = notable(&logs, selected);
+    let setup = setup(reader, caches, world, &logs);
     for (log, machine) in logs.iter_mut().zip(world.machines()) {
         let is_committed =
             |position, term| (reader.is_committed)(world, machine.node(), position, term);
         log.decided = decided(log, &is_committed);
+        log.setup = setup;
         mark_unsynced(log);
         log.contents = contents(reader, caches, machine, log, &positions);
     }
     logs
+}
+
+/// Finds the end of the bootstrap: the first members, the first leader's empty entry, and the members' attributes.
+fn setup(reader: &Reader, caches: &Caches, world: &World, logs: &[LogView]) -> u64 {
+    let whole = logs.iter().zip(world.machines()).filter(|(log, _)| log.disk.run_of(1).is_some());
+    let Some((log, machine)) = whole.max_by_key(|(log, _)| log.committed) else { return 0 };
+    let elected = log.disk.runs.iter().find(|run| run.term > 1).map(|run| run.first);
+    let is_setup = |position: &u64| {
+        let content = (reader.on_disk)(caches, machine, *position);
+        content == Some(Content::Internal)
+            || Some(*position) == elected && content == Some(Content::Empty)
+    };
+    (1..=log.disk.last().0).take_while(is_setup).last().unwrap_or(0)
 }
 
 /// Finds the last committed entry of a log.
@@ -77,17 +92,20 @@ fn mark_unsynced(log: &mut LogView) {
     log.memory = Some(memory);
 }
 
-/// Returns the positions that can get a column of their own: near the end of a log, or at the start of a conflict.
+/// Returns the positions that can get a column of their own: near the end of a log, or the first conflict.
 fn notable(logs: &[LogView], selected: Option<u64>) -> Vec<u64> {
     let newest = if logs.len() <= FEW_SERVERS { NEWEST } else { NEWEST_OF_MANY };
     let mut all = Set::new();
     for entries in logs.iter().flat_map(|log| log.memory.iter().chain([&log.disk])) {
         let positions = entries.runs.iter().rev().flat_map(|run| (run.first..=run.last).rev());
         all.extend((0..newest).zip(positions).map(|(_, position)| position));
-        all.extend(entries.runs.iter().find(|run| run.is_conflict).map(|run| run.first));
     }
     let mut positions: Vec<u64> = all.iter().rev().take(CONTENTS_MAX).copied().collect();
-    positions.extend(selected.filter(|position| !positions.contains(position)));
+    let runs = logs.iter().flat_map(|log| &log.current().runs);
+    let conflict = runs.filter(|run| run.is_conflict).map(|run| run.first).min();
+    positions.extend(conflict.into_iter().chain(selected));
+    positions.sort_unstable();
+    positions.dedup();
     positions
 }
 

@@ -27,8 +27,7 @@ use sim::machine::{Machine, Power};
 use sim::trace::log_lines;
 use sim::view::timeline::BranchId;
 use sim::view::{
-    ClusterView, Condition, ExpectationView, InvariantView, NodeView, Query, SideView,
-    View,
+    ClusterView, Condition, ExpectationView, InvariantView, NodeView, Query, SideView, View,
 };
 use sim::world::World;
 
@@ -180,6 +179,7 @@ pub fn cluster_view(world: &World) -> ClusterView {
         voters: if groups.len() > 1 { voters(world) } else { Vec::new() },
         groups,
         has_link_faults: !world.network().rules().is_empty(),
+        cuts: world.network().cut_links().collect(),
         slowed: world.network().slowed(),
         messages: messages(world),
         losses: losses(world),

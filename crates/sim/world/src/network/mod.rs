@@ -271,9 +271,14 @@ impl Network {
             && self.rules.of(from, to, MessageKind::Append).any(|it| it == Effect::Loss(1_000_000))
     }
 
+    /// Returns the sender and the receiver of each direction that `cut` has cut.
+    pub fn cut_links(&self) -> impl Iterator<Item = (Node, Node)> {
+        self.cuts.one_way()
+    }
+
     /// Returns the rules and one-way cuts as scenario commands.
     pub fn rules(&self) -> Vec<String> {
-        let cuts = self.cuts.one_way().map(|(from, to)| format!("cut {from}->{to}"));
+        let cuts = self.cut_links().map(|(from, to)| format!("cut {from}->{to}"));
         self.rules.all().map(ToString::to_string).chain(cuts).collect()
     }
 

@@ -79,7 +79,10 @@ fn the_entries_that_a_leader_overwrites_are_marked_before() {
     assert_eq!(all.iter().filter_map(conflict).count(), 1);
     enter(&mut world, &["heal".to_owned(), "put pet cat".to_owned()]);
     let all = logs(&world);
-    assert!(all.iter().all(|log| conflict(log).is_none() && log.memory == all[0].memory), "{all:?}");
+    assert!(
+        all.iter().all(|log| conflict(log).is_none() && log.memory == all[0].memory),
+        "{all:?}"
+    );
     assert_eq!(all[old.index()].overwritten.first().map(|(index, _)| *index), Some(first));
 }
 
@@ -118,7 +121,10 @@ fn an_old_zookeeper_leader_diverges_until_it_follows_the_next() {
     typed(&mut world, "heal");
     run_for(&mut world, 8);
     let all = logs(&world);
-    assert!(all.iter().all(|log| conflict(log).is_none() && log.last() == all[0].last()), "{all:?}");
+    assert!(
+        all.iter().all(|log| conflict(log).is_none() && log.last() == all[0].last()),
+        "{all:?}"
+    );
     assert_eq!(all[old.index()].current().run_of(first), None);
 }
 
@@ -131,7 +137,14 @@ fn a_repair_sends_a_rejection_and_then_the_entries_from_the_conflict_on() {
         sent.extend(view.transits.into_iter().filter_map(|transit| match transit.cargo {
             Cargo::Rejected(index) if transit.from == Node(1) => Some(("rejected", index)),
             Cargo::Entries(first, ..) if transit.to == Node(1) => Some(("entries", first)),
-            Cargo::Entries(..) | Cargo::Rejected(_) | Cargo::Snapshot(..) | Cargo::Truncate(_) | Cargo::Commit(_) | Cargo::Accepted(_) | Cargo::Campaign { .. } | Cargo::Vote { .. } => None,
+            Cargo::Entries(..)
+            | Cargo::Rejected(_)
+            | Cargo::Snapshot(..)
+            | Cargo::Truncate(_)
+            | Cargo::Commit(_)
+            | Cargo::Accepted(_)
+            | Cargo::Campaign { .. }
+            | Cargo::Vote { .. } => None,
         }));
     }
     sent.dedup();

@@ -42,8 +42,12 @@ impl Story {
             }
         }
         let look = told(self).look.unwrap();
-        let query =
-            Query { node: Some(look.node), entry: look.index, has_sheets: true, ..Query::default() };
+        let query = Query {
+            node: Some(look.node),
+            entry: look.index,
+            has_sheets: true,
+            ..Query::default()
+        };
         let server = self.1.view(self.0.shown(), &query).server.unwrap();
         let Inside::Zookeeper(inside) = server.inside else { panic!("it is a ZooKeeper server") };
         (disk_log(&mut self.1, self.0.shown(), query).opened.map(|opened| opened.row), inside)

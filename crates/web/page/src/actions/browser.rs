@@ -11,11 +11,11 @@ use wasm_bindgen_futures::JsFuture;
 use web_sys::{Blob, Document, Element, File, HtmlAnchorElement, HtmlElement, Storage, Window};
 use yew::prelude::*;
 
-use crate::model::following::View;
 use crate::actions::api::Imported;
 use crate::bridge::Bridge;
 use crate::model::address::{Address, HIDDEN_LINK};
 use crate::model::course::Finished;
+use crate::model::following::View;
 use crate::model::page::{Page, Theme};
 use crate::words;
 

@@ -164,7 +164,7 @@ impl Actions {
         self.worker.as_ref().map_or(0, |worker| worker.ask(request))
     }
 
-    /// Executes a scenario command on behalf of a button.
+    /// Executes a scenario command on behalf of a button. A paused run stays paused, so that faults can share a moment.
     pub(crate) fn perform(&self, line: String) {
         browser::ask_to_keep();
         self.retry();
@@ -187,6 +187,11 @@ impl Actions {
         {
             self.send(Command::Play { speed: None });
         }
+    }
+
+    /// Returns a click handler that performs a command.
+    pub(crate) fn performing(&self, line: String) -> Callback<MouseEvent> {
+        self.clicking(move |actions| actions.perform(line.clone()))
     }
 
     /// Returns a click handler that selects a server, and plays a command on it.

@@ -271,7 +271,7 @@ pub(crate) static TABLE: [Row; 28] = [
         word: words::CRASH,
         title: Some(words::CRASH_TITLE),
         is_possible: is_up,
-        run: |now| now.to_server("crash"),
+        run: |now| now.on_server("crash").into_iter().for_each(|line| now.actions.perform(line)),
     },
     Row {
         action: Action::Restart,
@@ -282,7 +282,9 @@ pub(crate) static TABLE: [Row; 28] = [
         word: words::RESTART,
         title: Some(words::RESTART_TITLE),
         is_possible: |page| page.looked_at().is_some() && !is_up(page),
-        run: |now| now.to_server("restart"),
+        run: |now| {
+            now.on_server("restart").into_iter().for_each(|line| now.actions.play_line(line))
+        },
     },
     Row {
         action: Action::Partition,
@@ -508,11 +510,9 @@ impl Now<'_> {
         self.actions.send(Command::FixedSpeed(rung(speed, up)));
     }
 
-    /// Injects a fault into the selected server.
-    fn to_server(&self, fault: &str) {
-        if let Some(node) = self.page.looked_at() {
-            self.actions.play_line(format!("{fault} {}", node.node));
-        }
+    /// Returns the line of a command for the selected server.
+    fn on_server(&self, verb: &str) -> Option<String> {
+        self.page.looked_at().map(|view| format!("{verb} {}", view.node))
     }
 
     /// Selects a server by index.

@@ -186,6 +186,25 @@ fn a_link_of_an_earlier_release_or_with_a_strange_screen_opens() {
 }
 
 #[test]
+fn screen_of_any_release_opens_its_view() {
+    for (screen, view) in [
+        ("", View::Cluster),
+        ("workbench n2 storage  cluster", View::Cluster),
+        ("workbench n2 wal  servers", View::Cluster),
+        ("workbench n2 logs console", View::Cluster),
+        ("workbench n2 messages ", View::Messages),
+        ("workbench n2 storage  messages", View::Messages),
+        ("workbench n2 messages  over-time", View::OverTime),
+        ("workbench n2 storage ", View::Inside),
+        ("workbench n2 wal  entry:9", View::Inside),
+        ("workbench n2 wal  entry:9 inside", View::Inside),
+    ] {
+        let page = draw(opened(visit("#s1=x"), link(screen)), |_| {});
+        assert_eq!(page.view(), Some(view), "{screen}");
+    }
+}
+
+#[test]
 fn drawer_of_the_console_opens_for_long_output_and_a_write_leaves_it_open() {
     let answered = |page: Page, output: &'static str| {
         let answer = ConsoleAnswer {

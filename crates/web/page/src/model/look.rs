@@ -5,9 +5,9 @@ use sim_view::{HighlightView, Look, Node, PagePick, Staging, StateView};
 use super::engine::Consensus;
 use super::following::View;
 use super::inspected::{Panel, RecordPick};
-use super::over_time::Choice;
 use super::layout::Layout;
 use super::logs::Cluster;
+use super::over_time::Choice;
 use super::page::Page;
 use super::view_model::ViewModel;
 

@@ -418,7 +418,14 @@ impl Page {
         let mut query = self.inspected.query(node, self.engine);
         if picture.is_some_and(|view| view != View::Inside) {
             let keys = Window { first: 0, rows: 0 };
-            query = Query { has_storage: false, has_sheets: false, has_loop: false, opened: None, keys, ..query };
+            query = Query {
+                has_storage: false,
+                has_sheets: false,
+                has_loop: false,
+                opened: None,
+                keys,
+                ..query
+            };
         }
         query.message = self.shown_message();
         query.has_storage &= self.challenge().is_none() && self.exercise().is_none();
@@ -450,16 +457,20 @@ impl Page {
         matches!(self.storage, Some(StorageStatus::InMemory { .. }))
     }
 
-    /// Returns the scenario line that cuts off what is marked, or the selected server.
+    /// Returns the scenario line that cuts off what is marked, or the selected server. The groups of a partition stay.
     pub(crate) fn partition_line(&self) -> Option<String> {
         let looked_at = self.looked_at()?.node;
         let scene = self.scene.as_ref().filter(|scene| scene.nodes.len() > 1)?;
         if self.marked.is_empty() {
             return Some(format!("isolate {looked_at}"));
         }
-        let (apart, rest): (Vec<Node>, Vec<Node>) =
-            scene.nodes.iter().map(|one| one.node).partition(|node| self.marked.contains(node));
-        (!rest.is_empty()).then(|| format!("partition {} | {}", words(&apart), words(&rest)))
+        let unmarked = |group: &Vec<Node>| -> Vec<Node> {
+            group.iter().copied().filter(|node| !self.marked.contains(node)).collect()
+        };
+        let rest = scene.groups.iter().map(unmarked).filter(|group| !group.is_empty());
+        let marked: Vec<Node> = self.marked.iter().copied().collect();
+        let groups: Vec<String> = [marked].into_iter().chain(rest).map(|it| words(&it)).collect();
+        (groups.len() > 1).then(|| format!("partition {}", groups.join(" | ")))
     }
 
     /// Returns the selected message while it is in flight.

@@ -101,6 +101,14 @@ fn a_partition_cuts_off_what_is_marked_or_else_the_selected_server() {
 }
 
 #[test]
+fn second_partition_adds_a_group() {
+    let groups = vec![vec![Node(1)], vec![Node(2), Node(3)]];
+    let page = draw(Page::default(), |picture| picture.view.cluster.groups = groups);
+    let line = page.after(PageEvent::Mark(Node(3))).partition_line();
+    assert_eq!(line.as_deref(), Some("partition n3 | n1 | n2"));
+}
+
+#[test]
 fn a_refused_line_of_the_console_stays_in_the_console() {
     let refusal = Refusal::NotPossible { message: "n1 is down".into() };
     let line = ConsoleLine { id: 4, at: None, line: "put a 1".into(), at_ns: 0, answer: None };

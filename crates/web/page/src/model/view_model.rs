@@ -58,6 +58,8 @@ pub(crate) struct ViewModel {
     pub(crate) voters: Rc<Vec<Node>>,
     /// Whether a link disturbs messages, or is cut in one direction.
     pub(crate) has_link_faults: bool,
+    /// The sender and the receiver of each direction that is cut on its own.
+    pub(crate) cuts: Rc<Vec<(Node, Node)>>,
     /// The servers with a delay on all their messages.
     pub(crate) slowed: Rc<Vec<Node>>,
     /// Clients and loads.
@@ -195,6 +197,7 @@ impl ViewModel {
             nodes: keep(before.map(|scene| &scene.nodes), cluster.nodes),
             groups: keep(before.map(|scene| &scene.groups), cluster.groups),
             has_link_faults: cluster.has_link_faults,
+            cuts: keep(before.map(|scene| &scene.cuts), cluster.cuts),
             slowed: keep(before.map(|scene| &scene.slowed), cluster.slowed),
             clients: keep(before.map(|scene| &scene.clients), cluster.clients),
             narration: cluster

@@ -27,7 +27,11 @@ pub(crate) fn position(position: u64, has_epochs: bool) -> String {
 
 pub(crate) fn column((first, last): (u64, u64), has_epochs: bool) -> Vec<String> {
     let whole = number(last, !has_epochs);
-    let end = if has_epochs { format!("…{:x}", last & 0xffff_ffff) } else { format!("…{}", last % 1000) };
+    let end = if has_epochs {
+        format!("…{:x}", last & 0xffff_ffff)
+    } else {
+        format!("…{}", last % 1000)
+    };
     let up_to = (first < last).then(|| format!("…–{whole}"));
     [range((first, last), !has_epochs)].into_iter().chain(up_to).chain([end]).collect()
 }
@@ -108,12 +112,11 @@ pub(crate) fn hidden(servers: usize) -> String {
 pub(crate) fn badge(badge: Badge) -> String {
     match badge {
         Badge::CutOff => said!("server" => "cut off"),
+        Badge::CannotReach(node, 0) => said!("cannot reach {node}"),
+        Badge::CannotReach(node, others) => said!("cannot reach {}", format!("{node} +{others}")),
         Badge::Slowed => said!("server" => "slowed down"),
         Badge::Removed => said!("server" => "removed"),
-        Badge::Votes { granted, voters, is_pre_vote: true } => {
-            said!("{granted} of {voters} pre-votes")
-        }
-        Badge::Votes { granted, voters, .. } => said!("{granted} of {voters} votes"),
+        Badge::Votes { granted, voters, is_pre_vote } => super::votes(granted, voters, is_pre_vote),
         Badge::VotesFor(candidate) => said!("badge" => "votes for {candidate}"),
         Badge::Refuses(candidate) => said!("badge" => "refuses {candidate}"),
         Badge::CanWin(true) => said!("an election" => "can win"),
@@ -151,7 +154,12 @@ pub(crate) fn cargo(cargo: &Cargo, has_epochs: bool) -> Option<String> {
 }
 
 /// Describes a row for a screen reader. Entries are counted from the one after `uncounted`.
-pub(crate) fn sentence(engine: &EngineText, row: &Row, key: Option<&str>, uncounted: u64) -> String {
+pub(crate) fn sentence(
+    engine: &EngineText,
+    row: &Row,
+    key: Option<&str>,
+    uncounted: u64,
+) -> String {
     let facts = &row.facts;
     let standing = &facts.standing;
     let entry = |position: u64| engine.entry(position.saturating_sub(uncounted), None);
@@ -174,7 +182,9 @@ pub(crate) fn sentence(engine: &EngineText, row: &Row, key: Option<&str>, uncoun
         Some(facts.disk.0).filter(is_counted).map(|it| said!("Its disk ends at {}.", entry(it))),
         facts.disk.1.map(|first| said!("It has not synced {}.", entry(first))),
         facts.is_damaged.then(|| said!("A damaged record follows.")),
-        Some(facts.snapshot).filter(is_counted).map(|it| said!("Its snapshot is at {}.", entry(it))),
+        Some(facts.snapshot)
+            .filter(is_counted)
+            .map(|it| said!("Its snapshot is at {}.", entry(it))),
         facts.conflict.map(|first| said!("The leader does not have its {}.", entry(first))),
         facts.next.map(|next| said!("The leader sends it {} next.", entry(next))),
         value.map(|(key, value)| said!("Its value of {key} is {}.", value.text)),

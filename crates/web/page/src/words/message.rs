@@ -1,7 +1,7 @@
 //! UI text for messages, clients and votes.
 
 use phrase::{Text, text};
-use sim_view::{Client, ClientView, Outcome, Party, Reply, Tally};
+use sim_view::{Client, ClientView, Node, Outcome, Party, Reply, Tally};
 
 pub(crate) const HOLD: Text = text!("Hold");
 pub(crate) const DELIVER: Text = text!("Deliver now");
@@ -69,9 +69,11 @@ pub(crate) fn reply(reply: &Reply) -> String {
 
 /// Counts a candidate's votes.
 pub(crate) fn tally(tally: &Tally) -> String {
-    let (all, granted) =
-        (tally.votes.len(), tally.votes.iter().filter(|(_, vote)| *vote == Some(true)).count());
-    if tally.is_pre_vote {
+    votes(tally.granted(), tally.votes.len(), tally.is_pre_vote)
+}
+
+pub(crate) fn votes(granted: usize, all: usize, is_pre_vote: bool) -> String {
+    if is_pre_vote {
         said!("{granted} of {all} pre-votes")
     } else {
         said!("{granted} of {all} votes")
@@ -100,6 +102,22 @@ pub(crate) fn zxid_note(zxid: u64) -> [String; 2] {
 
 pub(crate) fn appends_lost() -> String {
     said!("✕ appends are lost")
+}
+
+pub(crate) fn link(one: Node, other: Node) -> String {
+    said!("The link between {one} and {other}")
+}
+
+pub(crate) fn cut_link(one: Node, other: Node) -> String {
+    said!("Cut {one} ↔ {other}")
+}
+
+pub(crate) fn cut_direction(from: Node, to: Node) -> String {
+    said!("Cut {from} → {to}")
+}
+
+pub(crate) fn restore_link(one: Node, other: Node) -> String {
+    said!("Restore {one} ↔ {other}")
 }
 
 pub(crate) fn pings(count: u64) -> String {

@@ -149,7 +149,9 @@ impl Run {
         let action = read_command(line, self.world().spec().context());
         if matches!(
             action,
-            Ok(Action::Fault(Fault::Crash(_) | Fault::Isolate(_) | Fault::Partition(_)))
+            Ok(Action::Fault(
+                Fault::Crash(_) | Fault::Isolate(_) | Fault::Partition(_) | Fault::Cut(_)
+            ))
         ) && opened == self.list.opened()
             && self.is_auto()
             && self.player.is_playing()

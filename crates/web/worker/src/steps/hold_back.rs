@@ -1,6 +1,9 @@
 //! Takes out of a view what the later stages of the same event do, with the help of the view before that event.
 
-use sim::view::{Entries, EntryRun, LogView, Stage, EntryState, Inside, LogFile, Picture, StateView, StorageView, View};
+use sim::view::{
+    Entries, EntryRun, EntryState, Inside, LogFile, LogView, Picture, Stage, StateView,
+    StorageView, View,
+};
 
 /// Replaces the parts of a view that a later stage changes.
 pub(crate) fn hold_back(view: &mut View, before: View, picture: Picture) {

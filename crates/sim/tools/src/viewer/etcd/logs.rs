@@ -6,7 +6,7 @@ use sim::engine::etcd::sizes::database_bytes;
 use sim::engine::etcd::wording::content;
 use sim::engine::{self, etcd::Message};
 use sim::machine::Machine;
-use sim::view::{Cargo, Content, Entries, EntryRun, LogView};
+use sim::view::{Cargo, Entries, EntryRun, LogView};
 use sim::world::World;
 
 use crate::viewer::engine::Caches;
@@ -19,7 +19,7 @@ pub(super) const READER: Reader = Reader {
     is_committed: |world, node, index, term| {
         world.checks().etcd().committed_term(node, index) == Some(term)
     },
-    in_memory: |machine, index| entry(started(machine)?, index),
+    in_memory: |machine, index| started(machine)?.entries(index..index + 1).first().map(content),
     on_disk: |caches, machine, index| caches.etcd.content(machine.node(), &machine.disk, index),
     cargo,
 };
@@ -27,10 +27,6 @@ pub(super) const READER: Reader = Reader {
 fn started(machine: &Machine) -> Option<View<'_>> {
     let server = machine.server().filter(|server| !server.is_booting())?;
     Some(server.etcd().server().view())
-}
-
-fn entry(server: View<'_>, index: u64) -> Option<Content> {
-    server.entries(index..index + 1).first().map(content)
 }
 
 fn read(caches: &mut Caches, world: &World, machine: &Machine) -> LogView {
@@ -68,8 +64,6 @@ fn in_memory(server: View<'_>) -> Entries {
 }
 
 fn compare(world: &World, logs: &mut [LogView]) {
-    let setup = setup(world);
-    logs.iter_mut().for_each(|log| log.setup = setup);
     // A leader that has not yet heard of its successor decides nothing.
     let newest_term = logs.iter().map(|log| log.last().1).max();
     let leader = world.leader().and_then(|node| Some((node, started(world.machine(node))?)));
@@ -94,22 +88,6 @@ fn compare(world: &World, logs: &mut [LogView]) {
         let own = progress.iter().find(|(member, _)| *member == machine.member_id());
         log.next = own.map(|(_, own)| own.next_index).filter(|next| *next <= end);
     }
-}
-
-/// Finds the end of the bootstrap: the first members, the first leader's empty entry, and the members' attributes.
-fn setup(world: &World) -> u64 {
-    let servers = world.machines().iter().filter_map(started);
-    let servers = servers.filter(|server| server.log().first_index == 1);
-    let Some(server) = servers.max_by_key(|server| server.log().committed) else { return 0 };
-    let first_election = first_failing(1, server.log().last_index, &|at| {
-        server.term_at(at) == Some(1)
-    });
-    let is_setup = |index: &u64| {
-        let content = entry(server, *index);
-        content == Some(Content::Internal)
-            || *index == first_election && content == Some(Content::Empty)
-    };
-    (1..).take_while(is_setup).last().unwrap_or(0)
 }
 
 fn cargo(message: &engine::Message) -> Option<Cargo> {

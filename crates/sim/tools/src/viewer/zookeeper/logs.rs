@@ -19,7 +19,9 @@ pub(super) const READER: Reader = Reader {
     read,
     compare,
     // The checks forget only old, committed transactions.
-    is_committed: |world, _, zxid, _| matches!(outcome(world, zxid), Some(TxnOutcome::Committed) | None),
+    is_committed: |world, _, zxid, _| {
+        matches!(outcome(world, zxid), Some(TxnOutcome::Committed) | None)
+    },
     in_memory,
     on_disk,
     cargo,
@@ -40,9 +42,9 @@ fn read(caches: &mut Caches, _: &World, machine: &Machine) -> LogView {
     let snapshot = snapshot.map_or(0, |(zxid, _)| number(zxid));
     let log = caches.zookeeper.logs.get_or_default(node);
     log.follow(&machine.disk);
-    let damage = log.damaged_end().map(|tile| {
-        if tile.state == TileState::Torn { Damage::Torn } else { Damage::Corrupt }
-    });
+    let damage = log
+        .damaged_end()
+        .map(|tile| if tile.state == TileState::Torn { Damage::Torn } else { Damage::Corrupt });
     let server = started(machine);
     let database = server.and_then(View::database);
     // A startup applies the whole log, so the tree tells what is committed only once the server serves.
@@ -77,13 +79,17 @@ fn logged(log: &Log, machine: &Machine) -> Vec<EntryRun> {
     let mut files: Vec<_> = log.split(&machine.disk).collect();
     files.reverse();
     let mut all: Vec<EntryRun> = Vec::new();
-    for (places, is_synced) in files.into_iter().flat_map(|(synced, rest)| [(synced, true), (rest, false)]) {
+    for (places, is_synced) in
+        files.into_iter().flat_map(|(synced, rest)| [(synced, true), (rest, false)])
+    {
         for found in runs(places.len(), &|at| zxid(&places[at])) {
             // A later file can repeat transactions, and a server applies each only once.
             let first = all.last().map_or(found.0, |before| found.0.max(before.last + 1));
             match all.last_mut() {
                 _ if first > found.1 => {}
-                Some(run) if (run.last + 1, run.is_synced) == (first, is_synced) => run.last = found.1,
+                Some(run) if (run.last + 1, run.is_synced) == (first, is_synced) => {
+                    run.last = found.1
+                }
                 _ => all.push(EntryRun { is_synced, ..of_epoch((first, found.1)) }),
             }
         }

@@ -7,8 +7,8 @@ use sim::view::{Content, Label, WalRow};
 use zookeeper::masking::mask_record;
 
 use super::{Log, TxnPosition, storage};
-use crate::viewer::runs::runs;
 use crate::viewer::log_files::{Location, Records};
+use crate::viewer::runs::runs;
 
 impl Records for Log {
     fn files(&self) -> Vec<(String, u64, FileId, Range<usize>)> {

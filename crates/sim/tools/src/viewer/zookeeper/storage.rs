@@ -15,8 +15,8 @@ use sim::engine::zookeeper::layout::LAYOUT;
 use sim::engine::zookeeper::sizes::{OWN_NODES, snapshots};
 use sim::engine::zookeeper::wording;
 use sim::view::{
-    Content, DiskLog, FileRole, Gauge, Label, MemoryLog, Stage, StateView, StorageView,
-    Tile, TileState, TreeSample, Trees,
+    Content, DiskLog, FileRole, Gauge, Label, MemoryLog, Stage, StateView, StorageView, Tile,
+    TileState, TreeSample, Trees,
 };
 
 use super::tree_sample::sample;

@@ -61,13 +61,7 @@ pub(crate) static ENGINES: [Engine; 3] = [
     },
     Engine {
         name: "zookeeper",
-        inside: &[
-            Panel::Storage,
-            Panel::Wal,
-            Panel::Keys,
-            Panel::Database,
-            Panel::Sessions,
-        ],
+        inside: &[Panel::Storage, Panel::Wal, Panel::Keys, Panel::Database, Panel::Sessions],
         log_folder: "version-2",
         new_cluster: " throughput=100MB/s",
         small_files: "",

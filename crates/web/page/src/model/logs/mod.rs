@@ -155,7 +155,8 @@ impl Cluster {
         let axis = uncounted
             .map_or_else(|| Axis::of(&logs, self.focus, self.has_epochs, room), Axis::of_figure);
         let (groups, hidden) = self.groups();
-        let rows: Vec<_> = groups.into_iter().map(|group| Rc::new(self.row(&axis, group))).collect();
+        let rows: Vec<_> =
+            groups.into_iter().map(|group| Rc::new(self.row(&axis, group))).collect();
         Picture {
             counts: if uncounted.is_some() { Vec::new() } else { self.counts(&axis) },
             has_terms: !self.has_epochs && has_several_terms(&rows),
@@ -232,19 +233,25 @@ impl Cluster {
     fn count(&self, position: u64) -> Option<Count> {
         let voters = || self.logs.iter().filter(|log| log.is_voter);
         let count = |term: u64| {
-            let decides = |log: &LogView| position <= log.decided && log.term(position) == Some(term);
+            let decides =
+                |log: &LogView| position <= log.decided && log.term(position) == Some(term);
             let is_committed = self.logs.iter().any(decides);
             let has_it = |log: &&LogView| {
                 log.has_synced(position, term) || is_committed && position <= log.disk.base.0
             };
-            Count { position, disks: (voters().filter(has_it).count(), voters().count()), is_committed }
+            Count {
+                position,
+                disks: (voters().filter(has_it).count(), voters().count()),
+                is_committed,
+            }
         };
         let runs = self.logs.iter().filter_map(|log| log.current().run_of(position));
         let mut terms: Vec<u64> = runs.filter(|run| !run.is_conflict).map(|run| run.term).collect();
         terms.sort_unstable();
         terms.dedup();
         let counts = terms.iter().map(|term| count(*term));
-        let is_clear = |it: &Count| terms.len() == 1 || it.is_committed || it.disks.0 > it.disks.1 / 2;
+        let is_clear =
+            |it: &Count| terms.len() == 1 || it.is_committed || it.disks.0 > it.disks.1 / 2;
         counts.filter(is_clear).max_by_key(|count| (count.is_committed, count.disks))
     }
 }
@@ -273,7 +280,9 @@ impl Facts {
 fn has_several_terms(rows: &[Rc<Row>]) -> bool {
     let tiles = rows.iter().flat_map(|row| row.memory.iter().flatten().chain(&row.disk));
     let mut terms = tiles.filter_map(|tile| match &tile.kind {
-        Kind::Entries(held) if tile.first > 1 || held.content != Some(sim_view::Content::Internal) => {
+        Kind::Entries(held)
+            if tile.first > 1 || held.content != Some(sim_view::Content::Internal) =>
+        {
             Some(held.terms.1)
         }
         Kind::Entries(_) | Kind::Compacted | Kind::InSnapshot(_) | Kind::Damaged(_) => None,

@@ -18,10 +18,16 @@ pub(crate) struct Standing {
 pub(crate) enum Badge {
     /// Its side of a partition has no majority.
     CutOff,
+    /// Its messages do not reach this server, and this many others.
+    CannotReach(Node, usize),
     Slowed,
     Removed,
     /// It is a candidate with this many votes, of this many voters.
-    Votes { granted: usize, voters: usize, is_pre_vote: bool },
+    Votes {
+        granted: usize,
+        voters: usize,
+        is_pre_vote: bool,
+    },
     VotesFor(Node),
     Refuses(Node),
     /// Whether its log can get it a majority among the voters that it reaches.
@@ -32,13 +38,16 @@ impl Standing {
     pub(super) fn of(scene: &ViewModel, view: &NodeView) -> Standing {
         let part = Part::of(view);
         let node = view.node;
+        let mut unreached = scene.cuts.iter().filter(|(from, _)| *from == node);
         let faults = [
             is_cut_off(scene, node).then_some(Badge::CutOff),
+            unreached.next().map(|(_, to)| Badge::CannotReach(*to, unreached.count())),
             scene.slowed.contains(&node).then_some(Badge::Slowed),
             scene.annotations.removed.contains(&node).then_some(Badge::Removed),
         ];
         let is_started = part.is_up() && part != Part::Booting;
-        let election = is_started.then(|| [vote(scene, view), can_win(scene, view).map(Badge::CanWin)]);
+        let election =
+            is_started.then(|| [vote(scene, view), can_win(scene, view).map(Badge::CanWin)]);
         Standing {
             part,
             term: is_started.then_some(view.term),
@@ -61,7 +70,7 @@ fn is_cut_off(scene: &ViewModel, node: Node) -> bool {
 fn vote(scene: &ViewModel, view: &NodeView) -> Option<Badge> {
     let tallies = &scene.annotations.tallies;
     if let Some(tally) = tallies.iter().find(|tally| tally.candidate == view.node) {
-        let granted = tally.votes.iter().filter(|(_, vote)| *vote == Some(true)).count();
+        let granted = tally.granted();
         let voters = tally.votes.len();
         return Some(Badge::Votes { granted, voters, is_pre_vote: tally.is_pre_vote });
     }
@@ -82,8 +91,11 @@ fn vote(scene: &ViewModel, view: &NodeView) -> Option<Badge> {
 fn can_win(scene: &ViewModel, view: &NodeView) -> Option<bool> {
     let own = scene.logs.get(view.node.index()).filter(|log| log.is_voter)?;
     let is_new = scene.logs.iter().all(|log| log.decided == 0);
-    let is_reached =
-        |it: &NodeView| Part::of(it).is_up() && is_connected(scene, view.node, it.node);
+    let is_reached = |it: &NodeView| {
+        let ways = [(view.node, it.node), (it.node, view.node)];
+        let is_cut = ways.iter().any(|way| scene.cuts.contains(way));
+        Part::of(it).is_up() && is_connected(scene, view.node, it.node) && !is_cut
+    };
     let has_leader = scene.nodes.iter().any(|it| is_reached(it) && Part::of(it) == Part::Leader);
     // An injected bug can change the rules.
     if has_leader || !scene.bugs.is_empty() || is_new {
@@ -91,7 +103,8 @@ fn can_win(scene: &ViewModel, view: &NodeView) -> Option<bool> {
     }
     let voters = scene.nodes.iter().zip(scene.logs.iter()).filter(|(_, log)| log.is_voter);
     let quorum = voters.clone().count() / 2 + 1;
-    let ranks: Vec<_> = voters.filter(|(it, _)| is_reached(it)).map(|(it, log)| rank(it, log)).collect();
+    let ranks: Vec<_> =
+        voters.filter(|(it, _)| is_reached(it)).map(|(it, log)| rank(it, log)).collect();
     let votes = ranks.iter().filter(|other| **other <= rank(view, own)).count();
     let is_uneven = ranks.iter().any(|other| *other != ranks[0]);
     (ranks.len() >= quorum && is_uneven).then_some(votes >= quorum)

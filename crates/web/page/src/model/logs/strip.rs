@@ -77,14 +77,20 @@ pub(super) fn of_disk(axis: &Axis, log: &LogView, is_discarded: &dyn Fn(u64) -> 
 fn hollow(axis: &Axis, (after, last): (u64, u64), kind: Kind) -> Option<Tile> {
     let first = axis.next(after);
     let last = axis.floor(last);
-    (first <= last).then(|| Tile { first, last, borders: (axis.after(after), axis.after(last)), kind })
+    (first <= last).then(|| Tile {
+        first,
+        last,
+        borders: (axis.after(after), axis.after(last)),
+        kind,
+    })
 }
 
 /// Returns a tile for each stretch of entries in one state.
 fn in_column(axis: &Axis, log: &LogView, runs: &[EntryRun], (first, last): Column) -> Vec<Tile> {
     let start = runs.partition_point(|run| run.last < first);
     let inside = runs[start..].iter().take_while(|run| run.first <= last);
-    let clip = |run: &EntryRun| EntryRun { first: run.first.max(first), last: run.last.min(last), ..*run };
+    let clip =
+        |run: &EntryRun| EntryRun { first: run.first.max(first), last: run.last.min(last), ..*run };
     let inside: Vec<EntryRun> = inside.map(clip).collect();
     let state = |run: &EntryRun| (run.is_synced, run.is_conflict);
     let mut stretches: Vec<&[EntryRun]> =

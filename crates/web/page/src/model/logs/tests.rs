@@ -70,14 +70,16 @@ impl Truth {
         cut.crash(&mut |_| false);
         let read = |disk| {
             if is_zookeeper {
-                let directory = zookeeper_datadir::DataDir::from_disk(disk, zookeeper::layout::LOG_DIR);
+                let directory =
+                    zookeeper_datadir::DataDir::from_disk(disk, zookeeper::layout::LOG_DIR);
                 directory.map_or_default(|directory| transactions(&directory))
             } else {
                 let directory = etcd_datadir::DataDir::from_disk(disk, etcd::DATA_DIR);
                 directory.map_or_default(|directory| entries(&directory))
             }
         };
-        let mut truth = Truth { written: read(&machine.disk), synced: read(&cut), ..Truth::default() };
+        let mut truth =
+            Truth { written: read(&machine.disk), synced: read(&cut), ..Truth::default() };
         let Some(server) = machine.server().filter(|server| !server.is_booting()) else {
             return truth;
         };
@@ -145,7 +147,8 @@ fn check_strip(tiles: &[Tile], terms: &Terms, at: &str) {
     let drawn: u64 = held(tiles).map(|(_, held)| held.count).sum();
     assert_eq!(drawn, terms.len() as u64, "{at}: {tiles:?}");
     for pair in tiles.windows(2) {
-        let is_apart = pair[0].last < pair[1].first && pair[0].borders.1 <= pair[1].borders.0 + 1e-9;
+        let is_apart =
+            pair[0].last < pair[1].first && pair[0].borders.1 <= pair[1].borders.0 + 1e-9;
         assert!(is_apart, "{at}: {pair:?}");
     }
 }
@@ -203,10 +206,18 @@ fn check_row(world: &World, row: &Row, truth: &Truth, at: &str, seen: &mut Seen)
 }
 
 /// Checks the marks that depend on the leader, if every running server is in its term.
-fn check_against_leader(world: &World, picture: &Picture, truths: &[Truth], at: &str, seen: &mut Seen) {
+fn check_against_leader(
+    world: &World,
+    picture: &Picture,
+    truths: &[Truth],
+    at: &str,
+    seen: &mut Seen,
+) {
     let term = |node: Node| world.machine(node).last_status().term;
     let newest = world.machines().iter().map(|machine| term(machine.node())).max();
-    let Some(leader) = world.leader().filter(|leader| Some(term(*leader)) == newest) else { return };
+    let Some(leader) = world.leader().filter(|leader| Some(term(*leader)) == newest) else {
+        return;
+    };
     let leading = truths[leader.index()].memory.as_ref().expect("the leader runs");
     let Some((first, _)) = leading.first_key_value() else { return };
     for row in &picture.rows {
@@ -222,7 +233,11 @@ fn check_against_leader(world: &World, picture: &Picture, truths: &[Truth], at: 
             let progress = server.etcd().server().view().raft_status().expect("it runs").progress;
             let member = world.machine(row.nodes[0]).member_id();
             let next = progress.iter().find(|(id, _)| *id == member).map(|(_, it)| it.next_index);
-            assert_eq!(row.facts.next, next.filter(|next| *next <= server.status().last_index), "{at}");
+            assert_eq!(
+                row.facts.next,
+                next.filter(|next| *next <= server.status().last_index),
+                "{at}"
+            );
             seen.carets += u32::from(row.next_at.is_some());
         }
     }
@@ -232,7 +247,8 @@ fn check_against_leader(world: &World, picture: &Picture, truths: &[Truth], at: 
 fn check_counts(picture: &Picture, truths: &[Truth], committed: &Terms, at: &str, seen: &mut Seen) {
     for count in &picture.counts {
         let position = count.position;
-        let shown = picture.rows.iter().flat_map(|row| held(row.memory.as_ref().unwrap_or(&row.disk)));
+        let shown =
+            picture.rows.iter().flat_map(|row| held(row.memory.as_ref().unwrap_or(&row.disk)));
         let shown = shown.filter(|(tile, held)| tile.last == position && !held.is_conflict);
         let holders = |term: u64| {
             let has_it = |(truth, row): &(&Truth, &Rc<Row>)| {
@@ -242,7 +258,8 @@ fn check_counts(picture: &Picture, truths: &[Truth], committed: &Terms, at: &str
             truths.iter().zip(&picture.rows).filter(has_it).count()
         };
         assert_eq!(count.is_committed, committed.contains_key(&position), "{at}: {count:?}");
-        let holders = shown.map(|(_, held)| holders(held.terms.1)).max().expect("a tile is counted");
+        let holders =
+            shown.map(|(_, held)| holders(held.terms.1)).max().expect("a tile is counted");
         assert_eq!(count.disks, (holders, truths.len()), "{at}: {count:?}");
         seen.uncommitted += u32::from(!count.is_committed);
     }
@@ -260,7 +277,8 @@ fn check_run(text: &str, until_ns: u64, seen: &mut Seen) {
         if !world.event().is_multiple_of(EVENTS_BETWEEN) {
             continue;
         }
-        let truths: Vec<_> = world.machines().iter().map(|it| Truth::of(it, is_zookeeper)).collect();
+        let truths: Vec<_> =
+            world.machines().iter().map(|it| Truth::of(it, is_zookeeper)).collect();
         let cluster = cluster(&mut viewer, &world);
         for room in [DESKTOP, PHONE] {
             let picture = cluster.picture(room);
@@ -293,7 +311,8 @@ fn note_commits(world: &World, committed: &mut Terms) {
     }
 }
 
-const FAULTS: &str = "1s chaos for=12s faults=crash,partition,isolate,disk-slow,crash-during-wal-append";
+const FAULTS: &str =
+    "1s chaos for=12s faults=crash,partition,isolate,disk-slow,crash-during-wal-append";
 
 #[test]
 fn every_tile_bar_count_and_flag_of_etcd_is_true_under_random_faults() {
@@ -373,7 +392,10 @@ fn long_and_different_logs_of_many_servers_get_few_tiles() {
             is_synced: term.is_multiple_of(2),
             ..EntryRun::new(term * 1_000 + 1, term * 1_000 + 900, term)
         };
-        log.disk = sim_view::Entries { base: (server * 7_000, 1), runs: (0..500 + server).map(run).collect() };
+        log.disk = sim_view::Entries {
+            base: (server * 7_000, 1),
+            runs: (0..500 + server).map(run).collect(),
+        };
     }
     let picture = cluster_of(view, false).picture(DESKTOP);
     assert_eq!((picture.rows.len(), picture.hidden), (ROWS_MAX, 25 - ROWS_MAX));
@@ -389,7 +411,10 @@ fn forecast_for_figure_7_is_the_papers() {
         [true, false].into_iter().find(|wins| badges.contains(&Badge::CanWin(*wins)))
     };
     let forecast: Vec<_> = picture.rows.iter().map(can_win).collect();
-    assert_eq!(forecast, [Some(true), Some(false), Some(true), Some(true), Some(false), Some(false), None]);
+    assert_eq!(
+        forecast,
+        [Some(true), Some(false), Some(true), Some(true), Some(false), Some(false), None]
+    );
 }
 
 #[test]
@@ -402,7 +427,9 @@ fn only_the_server_that_can_win_is_elected() {
             before.run_until(4_000 * MILLISECOND_NS);
             let leader = before.leader().unwrap();
             let behind = Node(leader.0 % 3 + 1);
-            let faults = format!("4s isolate {behind}\n4s on {leader} {verb} /pet cat\n4.2s crash {leader}\n");
+            let faults = format!(
+                "4s isolate {behind}\n4s on {leader} {verb} /pet cat\n4.2s crash {leader}\n"
+            );
             let mut world = world(&format!("{start}{faults}4.2s heal\n"));
             let with = |world: &World, wins| -> Vec<Node> {
                 let mut rows = cluster(&mut Viewer::new(), world).picture(DESKTOP).rows;
@@ -419,14 +446,18 @@ fn only_the_server_that_can_win_is_elected() {
 
 #[test]
 fn database_is_marked_when_its_server_reports_the_size_of_the_quota() {
-    let mut world =
-        world("cluster etcd nodes=3 seed=1 quota=64KiB\n3s load put key=k value=2KB rate=20/s count=60\n");
+    let mut world = world(
+        "cluster etcd nodes=3 seed=1 quota=64KiB\n3s load put key=k value=2KB rate=20/s count=60\n",
+    );
     for (milliseconds, is_full) in [(3_100, false), (7_000, true)] {
         world.run_until(milliseconds * MILLISECOND_NS);
         let rows = cluster(&mut Viewer::new(), &world).picture(DESKTOP).rows;
         for (row, machine) in rows.iter().zip(world.machines()) {
             let bytes = machine.server().unwrap().etcd().server().view().sizes().unwrap().db_bytes;
-            assert_eq!((row.state_bytes, row.facts.is_over_quota), (Some(bytes), bytes >= 64 << 10));
+            assert_eq!(
+                (row.state_bytes, row.facts.is_over_quota),
+                (Some(bytes), bytes >= 64 << 10)
+            );
         }
         assert_eq!(rows.iter().any(|row| row.facts.is_over_quota), is_full);
     }

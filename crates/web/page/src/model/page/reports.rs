@@ -118,7 +118,9 @@ impl Page {
             }
         } else {
             // The workbench's tab stays open for its next cluster.
-            self.chosen = Chosen::in_view(self.chosen.view.filter(|_| self.navigation.layout == Layout::Workbench));
+            self.chosen = Chosen::in_view(
+                self.chosen.view.filter(|_| self.navigation.layout == Layout::Workbench),
+            );
             self.copies.is_open = false;
             if opening == Opening::New && self.kind == RunKind::Own {
                 self.copies.own_cluster = None;

@@ -188,15 +188,12 @@ const REACH: f64 = 16.0;
 const REACH_AT_SERVER: f64 = 9.0;
 
 /// Selects the message at the pointer and pauses, since the message would otherwise disappear. Messages do not receive
-/// pointer events; the servers below them do.
-pub(super) fn picking(actions: &Actions) -> Callback<MouseEvent> {
-    let actions = actions.clone();
-    Callback::from(move |event: MouseEvent| {
-        if let Some(flight) = message_at(&event) {
-            actions.send(Command::Pause);
-            actions.dispatch(PageEvent::Pick(Some(flight)));
-        }
-    })
+/// pointer events; the servers below them do. Returns whether there is a message.
+pub(super) fn pick(actions: &Actions, event: &MouseEvent) -> bool {
+    let Some(flight) = message_at(event) else { return false };
+    actions.send(Command::Pause);
+    actions.dispatch(PageEvent::Pick(Some(flight)));
+    true
 }
 
 fn message_at(event: &MouseEvent) -> Option<u64> {

@@ -16,6 +16,8 @@ pub(super) struct Props {
     pub(super) ring: Rc<Ring>,
     /// The partition's sides. Fewer than two means no partition.
     pub(super) groups: Rc<Vec<Vec<Node>>>,
+    /// Whether a link takes clicks.
+    pub(super) can_cut: bool,
 }
 
 /// With more servers than this, no links are drawn.
@@ -75,16 +77,26 @@ fn link(props: &Props, one: usize, other: usize) -> Option<Html> {
     let (from, to) = props.ring.lane(one, other)?;
     let is_drawn = props.ring.places.len() <= MESH_MAX
         && hear_each_other(&props.groups, Node::at(one), Node::at(other));
-    is_drawn.then(|| {
+    let line = |class: &'static str, link: Option<String>| {
         html! {
             <line
-                key={format!("{one}-{other}")}
-                class="link"
+                {class}
+                data-link={link}
                 x1={px(from.x)}
                 y1={px(from.y)}
                 x2={px(to.x)}
                 y2={px(to.y)}
             />
+        }
+    };
+    is_drawn.then(|| {
+        html! {
+            <g key={format!("{one}-{other}")}>
+                { line("link", None) }
+                if props.can_cut {
+                    { line("link-target", Some(format!("{} {}", one + 1, other + 1))) }
+                }
+            </g>
         }
     })
 }

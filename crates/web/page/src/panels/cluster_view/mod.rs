@@ -2,6 +2,7 @@
 
 mod acts;
 mod clients;
+mod cutting;
 mod extent;
 mod external_clients;
 mod flights;
@@ -32,7 +33,7 @@ use crate::model::cluster::motion::SharedMotion;
 use crate::model::cluster::ring::{Detail, Ring, Style};
 use crate::model::cluster::seats::Wanted;
 use extent::use_extent;
-use flights::picking;
+use flights::pick;
 use links::Links;
 use moving::Moving;
 use node::ServerDisc;
@@ -40,7 +41,7 @@ use node::ServerDisc;
 /// What the view is for, which decides what can be done in it.
 #[derive(Clone, PartialEq)]
 pub(crate) enum Purpose {
-    /// Servers have actions, and a click selects a message.
+    /// Servers have actions, and a click selects a message or a link.
     Work(Box<Controls>),
     /// A click selects a server or a message, or does what the step asks for.
     Story(Box<Staging>),
@@ -136,15 +137,29 @@ pub(crate) fn ClusterDiagram(props: &Props) -> Html {
     });
     let click = staging.and_then(|it| it.click.as_ref());
     let part = |tally: &Tally| scene.node(tally.candidate).map_or(Part::Candidate, Part::of);
+    let link = use_state_eq(|| None);
+    let choose_link = Callback::from({
+        let link = link.setter();
+        move |chosen| link.set(chosen)
+    });
+    let close = choose_link.reform(|()| None);
+    let onkeydown =
+        close.filter_reform(|event: KeyboardEvent| (event.key() == "Escape").then_some(()));
     html! {
         <section
             class="stage"
+            onkeydown={move |event| _ = onkeydown.emit(event)}
             aria-label={(*purpose != Purpose::Picture).then(|| words::STAGE.spoken())}
         >
-            <div ref={place} {class} onclick={clicking(&actions, purpose)}>
+            <div ref={place} {class} onclick={clicking(&actions, purpose, choose_link)}>
                 <svg viewBox={extent.view_box()}>
                     { partition::draw(&ring, scene) }
-                    <Links ring={ring.clone()} groups={scene.groups.clone()} />
+                    <Links
+                        ring={ring.clone()}
+                        groups={scene.groups.clone()}
+                        can_cut={controls.is_some()}
+                    />
+                    { cutting::marks(&ring, &scene.cuts) }
                     { links::lossy(&ring, &scene.annotations.lossy) }
                     { clients::cards(&ring, &scene.annotations) }
                     { clients::tallies(&ring, &scene.annotations, part) }
@@ -188,6 +203,9 @@ pub(crate) fn ClusterDiagram(props: &Props) -> Html {
             if let Some(controls) = controls {
                 { acts::heal(&actions, &ring, controls) }
             }
+            if let Some(link) = *link {
+                { cutting::choices(&actions, &ring, link, &scene.cuts, &close) }
+            }
             if let Some((node, command)) = click {
                 { acts::tip(&actions, &ring, *node, command) }
             }
@@ -205,7 +223,11 @@ impl Purpose {
     }
 }
 
-fn clicking(actions: &Actions, purpose: &Purpose) -> Option<Callback<MouseEvent>> {
+fn clicking(
+    actions: &Actions,
+    purpose: &Purpose,
+    choose_link: Callback<Option<(Node, Node)>>,
+) -> Option<Callback<MouseEvent>> {
     let opener = actions.clone();
     match purpose {
         Purpose::Story(staging) if staging.click.is_some() => {
@@ -219,7 +241,11 @@ fn clicking(actions: &Actions, purpose: &Purpose) -> Option<Callback<MouseEvent>
                 }
             }))
         }
-        Purpose::Work(_) | Purpose::Story(_) => Some(picking(actions)),
+        Purpose::Work(_) | Purpose::Story(_) => Some(Callback::from(move |event: MouseEvent| {
+            // A message is on its link, and comes first.
+            let is_picked = pick(&opener, &event);
+            choose_link.emit(cutting::clicked(&event).filter(|_| !is_picked));
+        })),
         Purpose::Welcome { .. } => Some(Callback::from(move |event: MouseEvent| {
             if matches!(event.target_unchecked_into::<Element>().closest(".node"), Ok(Some(_))) {
                 navigation::open_workbench(&opener);

@@ -70,7 +70,8 @@ impl Props {
             cluster.selected = page.looked_at().map(|view| view.node);
         }
         // At a note, the messages that it is not about would distract.
-        let is_at_note = scene.narration.is_some() && page.story.has_arrived() && setting == Setting::Guided;
+        let is_at_note =
+            scene.narration.is_some() && page.story.has_arrived() && setting == Setting::Guided;
         let is_told = |id: u64| scene.annotations.flights.iter().any(|card| card.hop.id == id);
         let transits = scene.transits.iter().filter(|it| !is_at_note || is_told(it.id));
         let is_shown = is_readable(scene) && cluster.figure.is_empty();
@@ -86,7 +87,8 @@ fn is_readable(scene: &ViewModel) -> bool {
         let way_ns = transit.arrives_ns.unwrap_or(u64::MAX) - transit.sent_ns;
         u128::from(way_ns) * u128::from(speed.den) >= FLASH_NS * u128::from(speed.num)
     };
-    let is_followed = !scene.clients.has_load && scene.transits.iter().any(is_slow);
+    let is_slowed = scene.playback.is_auto || scene.transits.iter().any(is_slow);
+    let is_followed = is_slowed && !scene.clients.has_load;
     !scene.transits.is_empty() && (!scene.playback.playing || is_followed)
 }
 

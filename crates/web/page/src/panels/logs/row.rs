@@ -82,7 +82,11 @@ pub(super) fn ServerRow(props: &Props) -> Html {
         has_badges.then_some("badged")
     );
     html! {
-        <li {class} data-server={row.nodes[0].to_string()} onclick={clicking(&actions, engine, props)}>
+        <li
+            {class}
+            data-server={row.nodes[0].to_string()}
+            onclick={clicking(&actions, engine, props)}
+        >
             <div>
                 { who(engine, props) }
                 if has_badges {
@@ -126,7 +130,8 @@ fn clicking(actions: &Actions, engine: &EngineText, props: &Props) -> Callback<M
                 None if has_raft_log => Panel::Raft,
                 None => Panel::Storage,
             };
-            let entry = inside(".logged").and_then(|it| it.get_attribute("data-last")?.parse().ok());
+            let entry =
+                inside(".logged").and_then(|it| it.get_attribute("data-last")?.parse().ok());
             actions.dispatch(PageEvent::OpenDetail(Detail { entry, ..Detail::of(panel) }));
             browser::focus_element(PANEL_ID);
         }
@@ -173,7 +178,7 @@ fn who(engine: &EngineText, Props { row, look, is_selected, name_in_figure, .. }
 
 fn badge(badge: Badge) -> Html {
     let class = match badge {
-        Badge::CutOff | Badge::Slowed | Badge::Removed => "fault",
+        Badge::CutOff | Badge::CannotReach(..) | Badge::Slowed | Badge::Removed => "fault",
         Badge::Votes { .. } | Badge::VotesFor(_) | Badge::Refuses(_) => "vote",
         Badge::CanWin(true) => "forecast wins",
         Badge::CanWin(false) => "forecast",

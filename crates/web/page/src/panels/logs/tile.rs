@@ -53,14 +53,19 @@ fn names(look: &Look, tile: &Tile) -> Vec<String> {
 fn entries(strip: &Strip<'_>, tile: &Tile, held: &Held) -> Html {
     let look = strip.look;
     let room = room(tile.borders, look.width);
-    let command = if let Some(Content::Command(label)) = &held.content { Some(label) } else { None };
+    let command =
+        if let Some(Content::Command(label)) = &held.content { Some(label) } else { None };
     let term = held.terms.1;
     let is_setup = tile.first == 1 && held.content == Some(Content::Internal);
     let is_old = held.terms.0 != term && !held.is_conflict;
     let names_term = look.has_terms && !is_setup && !is_old && !look.is_figure;
     let class = classes!(
         "logged",
-        if look.is_figure { tint(term) } else { color(held.content.as_ref(), &look.palette).into() },
+        if look.is_figure {
+            tint(term)
+        } else {
+            color(held.content.as_ref(), &look.palette).into()
+        },
         (held.count > 1).then_some("fold"),
         (!held.is_synced).then_some("unsynced"),
         held.is_conflict.then_some("conflict"),

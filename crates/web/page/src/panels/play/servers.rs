@@ -6,7 +6,7 @@ use yew::prelude::*;
 use crate::actions::table::{Action, Possible};
 use crate::actions::{Actions, use_actions, use_engine};
 use crate::model::engine::Consensus;
-use crate::model::page::Page;
+use crate::model::page::{Page, PageEvent};
 use crate::model::view_model::Part;
 use crate::panels::focus::use_kept_focus;
 use crate::panels::menu::{action_button, action_item, dropping, item, menu};
@@ -111,9 +111,14 @@ pub(crate) fn ServerActions(props: &Props) -> Html {
 fn items(actions: &Actions, props: &Props, has_peers: bool) -> Vec<Html> {
     let (&Props { node, possible, .. }, mut items) = (props, Vec::new());
     if props.are_others_up {
-        let crash_all = actions.clicking(|actions| actions.play_line("crash all".to_owned()));
-        let crash =
-            |other: &Node| item("", play::crash(*other), Some(actions.playing_on("crash", *other)));
+        let crash_all = actions.performing("crash all".to_owned());
+        let crash = |&other: &Node| {
+            let onclick = actions.clicking(move |actions| {
+                actions.dispatch(PageEvent::Follow(other));
+                actions.perform(format!("crash {other}"));
+            });
+            item("", play::crash(other), Some(onclick))
+        };
         items.push(item("", play::CRASH_ALL, Some(crash_all)));
         items.extend(props.listed.iter().filter(|other| **other != node).map(crash));
     }
@@ -137,7 +142,7 @@ fn items(actions: &Actions, props: &Props, has_peers: bool) -> Vec<Html> {
 
 fn slow_down(actions: &Actions, node: Node) -> Html {
     // Twice this is below the default election timeout, so a slow leader keeps its quorum.
-    let onclick = actions.clicking(move |actions| actions.play_line(format!("delay 400ms {node}")));
+    let onclick = actions.performing(format!("delay 400ms {node}"));
     item("", play::slow_down(node), Some(onclick))
 }
 

@@ -47,7 +47,7 @@ pub(super) fn draw(actions: &Actions, engine: &EngineText, props: &Props, node: 
             if let Some(props) = props.controls.clone() {
                 <ServerActions ..props />
             }
-            { controls.map(|controls| within("div", "view-controls", controls)) }
+            { controls.map_or_default(|controls| within("div", "view-controls", controls)) }
         </div>
     }
 }

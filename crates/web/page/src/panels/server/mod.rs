@@ -101,7 +101,8 @@ pub(crate) fn Server(props: &Props) -> Html {
     };
     let is_inside = view == View::Inside;
     let name = is_inside.then(|| node.name.clone());
-    let label = if is_inside { engine.panel(tab).to_string() } else { words::view(view, node.node) };
+    let label =
+        if is_inside { engine.panel(tab).to_string() } else { words::view(view, node.node) };
     let sources = view.source().or(is_inside.then(|| tab.source()));
     let exit = if let Condition::Failed { reason } = &node.condition { Some(reason) } else { None };
     let exit = exit.filter(|_| matches!(view, View::Inside | View::Cluster));

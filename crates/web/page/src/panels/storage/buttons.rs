@@ -183,7 +183,7 @@ fn fsyncs(canvas: &Canvas<'_>, actions: &Actions) -> Vec<Html> {
             .collect();
         let line =
             format!("skip-sync {}", if off.is_empty() { "none".to_owned() } else { off.join(",") });
-        item("", disk::switch_fsync(noun, *is_off), Some(playing(actions, line)))
+        item("", disk::switch_fsync(noun, *is_off), Some(actions.performing(line)))
     });
     [heading(disk::ON_ALL_SERVERS)].into_iter().chain(switches).collect()
 }

@@ -253,8 +253,7 @@ impl Log {
                 return Some(entry.index);
             }
             TickKind::State => {
-                self.committed =
-                    raftpb::HardState::decode(data).map_or(0, |state| state.commit);
+                self.committed = raftpb::HardState::decode(data).map_or(0, |state| state.commit);
             }
             TickKind::Other => {}
         }

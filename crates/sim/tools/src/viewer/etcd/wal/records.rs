@@ -6,8 +6,8 @@ use disk::{Disk, FileId};
 use sim::view::{Content, Label, TickKind, WalRow};
 
 use super::{Log, mask_row, wal_row};
-use crate::viewer::runs::runs;
 use crate::viewer::log_files::{Location, Records};
+use crate::viewer::runs::runs;
 
 impl Records for Log {
     fn files(&self) -> Vec<(String, u64, FileId, Range<usize>)> {
