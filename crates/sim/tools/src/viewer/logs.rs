@@ -4,7 +4,7 @@ use ordered::{Map, Set};
 use sim::base::Node;
 use sim::engine::Message;
 use sim::machine::Machine;
-use sim::view::{Cargo, Content, Entries, LogView, Transit};
+use sim::view::{Cargo, Content, Damage, Entries, LogView, TileState, Transit};
 use sim::world::World;
 
 use super::engine::{Caches, Views};
@@ -57,6 +57,11 @@ pub(super) fn of_all(caches: &mut Caches, world: &World, selected: Option<u64>) 
         log.contents = contents(reader, caches, machine, log, &positions);
     }
     logs
+}
+
+/// Classifies the tile of a damaged record.
+pub(super) fn damage(state: TileState) -> Damage {
+    if state == TileState::Torn { Damage::Torn } else { Damage::Corrupt }
 }
 
 /// Finds the end of the bootstrap: the first members, the first leader's empty entry, and the members' attributes.

@@ -283,7 +283,7 @@ pub(crate) static TABLE: [Row; 28] = [
         title: Some(words::RESTART_TITLE),
         is_possible: |page| page.looked_at().is_some() && !is_up(page),
         run: |now| {
-            now.on_server("restart").into_iter().for_each(|line| now.actions.play_line(line))
+            now.on_server("restart").into_iter().for_each(|line| now.actions.play_line(line));
         },
     },
     Row {

@@ -88,11 +88,15 @@ pub(crate) fn snapshot(position: u64, has_epochs: bool) -> String {
 }
 
 pub(crate) fn without_memory(facts: &Facts) -> Text {
-    match facts.standing.part {
-        Part::New => text!("memory" => "Not started"),
-        part if part.is_up() => text!("Reading the disk…"),
-        _ if facts.has_lost_power => text!("Lost in the crash"),
-        _ => text!("Lost when the process ended"),
+    let part = facts.standing.part;
+    if part == Part::New {
+        text!("memory" => "Not started")
+    } else if part.is_up() {
+        text!("Reading the disk…")
+    } else if facts.has_lost_power {
+        text!("Lost in the crash")
+    } else {
+        text!("Lost when the process ended")
     }
 }
 

@@ -6,13 +6,13 @@ use ::zookeeper::server::quorum::Packet;
 use sim::check::zookeeper::TxnOutcome;
 use sim::engine::Message;
 use sim::machine::Machine;
-use sim::view::{Cargo, Content, Damage, Entries, EntryRun, LogView, TileState};
+use sim::view::{Cargo, Content, Entries, EntryRun, LogView};
 use sim::world::World;
 
 use super::storage::{content, content_of};
 use super::{Log, TxnPosition, number};
 use crate::viewer::engine::Caches;
-use crate::viewer::logs::Reader;
+use crate::viewer::logs::{Reader, damage};
 use crate::viewer::runs::{mark_tails, runs};
 
 pub(super) const READER: Reader = Reader {
@@ -42,9 +42,6 @@ fn read(caches: &mut Caches, _: &World, machine: &Machine) -> LogView {
     let snapshot = snapshot.map_or(0, |(zxid, _)| number(zxid));
     let log = caches.zookeeper.logs.get_or_default(node);
     log.follow(&machine.disk);
-    let damage = log
-        .damaged_end()
-        .map(|tile| if tile.state == TileState::Torn { Damage::Torn } else { Damage::Corrupt });
     let server = started(machine);
     let database = server.and_then(View::database);
     // A startup applies the whole log, so the tree tells what is committed only once the server serves.
@@ -52,7 +49,7 @@ fn read(caches: &mut Caches, _: &World, machine: &Machine) -> LogView {
     LogView {
         memory: server.and_then(memory),
         disk: Entries { base: (snapshot, snapshot >> 32), runs: logged(log, machine) },
-        damage,
+        damage: log.damaged_end().map(|tile| damage(tile.state)),
         committed: serving.map_or(0, |server| server.status().commit),
         state_bytes: database.map(|database| database.tree.approximate_bytes() as u64),
         ..LogView::default()
@@ -88,7 +85,7 @@ fn logged(log: &Log, machine: &Machine) -> Vec<EntryRun> {
             match all.last_mut() {
                 _ if first > found.1 => {}
                 Some(run) if (run.last + 1, run.is_synced) == (first, is_synced) => {
-                    run.last = found.1
+                    run.last = found.1;
                 }
                 _ => all.push(EntryRun { is_synced, ..of_epoch((first, found.1)) }),
             }

@@ -206,7 +206,7 @@ impl Cluster {
         let twin = self.twin.get(nodes[0].index());
         let ends = memory.as_ref().unwrap_or(&disk).iter().map(|tile| tile.last);
         let differs = |last: &u64| twin.is_some_and(|it| state(it, *last) != state(log, *last));
-        let place = |position: u64| Some(axis.after(position)).filter(|_| axis.floor(position) > 0);
+        let place = |position: u64| (axis.floor(position) > 0).then(|| axis.after(position));
         Row {
             state_bytes: nodes.iter().filter_map(|node| self.log(*node)?.state_bytes).max(),
             commit_at: memory.as_ref().and_then(|_| place(log.committed)),

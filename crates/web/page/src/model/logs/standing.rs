@@ -105,9 +105,9 @@ fn can_win(scene: &ViewModel, view: &NodeView) -> Option<bool> {
     let quorum = voters.clone().count() / 2 + 1;
     let ranks: Vec<_> =
         voters.filter(|(it, _)| is_reached(it)).map(|(it, log)| rank(it, log)).collect();
-    let votes = ranks.iter().filter(|other| **other <= rank(view, own)).count();
+    let granted = ranks.iter().filter(|other| **other <= rank(view, own)).count();
     let is_uneven = ranks.iter().any(|other| *other != ranks[0]);
-    (ranks.len() >= quorum && is_uneven).then_some(votes >= quorum)
+    (ranks.len() >= quorum && is_uneven).then_some(granted >= quorum)
 }
 
 /// A server votes for one whose rank is not lower than its own.

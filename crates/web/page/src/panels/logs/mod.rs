@@ -60,10 +60,12 @@ impl Props {
     /// Returns `None` until a frame has the logs.
     pub(crate) fn of(page: &Page) -> Option<Props> {
         let scene = page.scene.as_ref()?;
-        let setting = match page.navigation.layout {
-            Layout::Workbench => Setting::Workbench,
-            _ if page.reads_run() => Setting::Reader,
-            _ => Setting::Guided,
+        let setting = if page.navigation.layout == Layout::Workbench {
+            Setting::Workbench
+        } else if page.reads_run() {
+            Setting::Reader
+        } else {
+            Setting::Guided
         };
         let mut cluster = page.cluster(scene)?;
         if setting != Setting::Guided {

@@ -23,10 +23,11 @@ use prost::Message as _;
 use sim::base::Node;
 use sim::engine::etcd::wording::content_of;
 use sim::engine::etcd::{LOG_DIR, SNAP_DIR, logged};
-use sim::view::{Chain, Content, Entries, LogView, TickKind, TileState, WalRow};
+use sim::view::{Chain, Content, Entries, LogView, TickKind, WalRow};
 
 pub(super) use self::tiles::fates;
 use super::{flipped_rows, pages, revisions};
+use crate::viewer::logs::damage;
 use crate::viewer::runs::mark_tails;
 
 /// Longest part of a frame that a row shows.
@@ -112,13 +113,9 @@ impl Cache {
         let mut entries = Entries { base, runs: log.terms.runs.clone() };
         let survives = |index, _| log.entry_at(index).is_some_and(|it| log.survives(disk, it));
         mark_tails(&mut entries, &survives, |run| run.is_synced = false);
-        let damage = log.damaged(disk).map(|(_, state)| match state == TileState::Torn {
-            true => sim::view::Damage::Torn,
-            false => sim::view::Damage::Corrupt,
-        });
         LogView {
             disk: entries,
-            damage,
+            damage: log.damaged(disk).map(|(_, state)| damage(state)),
             purged_files: log.segments.first().map_or(0, |first| first.name.sequence),
             committed: log.committed,
             ..LogView::default()
