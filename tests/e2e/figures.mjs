@@ -87,7 +87,7 @@ async function savesAndCopies(visitor, context) {
   const view = await page.locator(".server").innerText();
   const wide = await saved(page, "Save picture");
   same(await paintOf(wide.png), { width: 1600, isDark: false, isDrawn: true }, "the picture");
-  check(/^pets-x-b-[\d-]+m?s-[a-z-]*n\d-storage\.png$/.test(wide.name), `the file's name: ${wide.name}`);
+  check(/^pets-x-b-[\d-]+m?s-[a-z-]*n\d-cluster\.png$/.test(wide.name), `the file's name: ${wide.name}`);
   check(wide.text.includes("<img") && wide.fields === 0, `the value is not text: ${wide.text}`);
   const markdown = await box.inputValue();
   check(markdown.startsWith("[![../Pets\\](x) \\<b\\>, ") && markdown.includes(`](${wide.name})](http`), markdown);

@@ -169,7 +169,7 @@ async function workbench(visitor) {
   await visitor.output("partition n1 n2 | n3 n4 n5");
   await visitor.call("pause");
   await button(page, "Event ›").waitFor();
-  await page.locator(".stage .side").first().waitFor();
+  await page.locator(".stage .side").nth(1).waitFor();
   same(await page.locator(".stage .side").allTextContents(), ["2 of 5 · no quorum", "3 of 5 · has quorum"], "the sides");
   for (const name of ["n1", "n2", "n3", "n4", "n5"]) {
     await page.locator(`#server-${name}`).click();

@@ -21,7 +21,9 @@ async function share(visitor) {
   await press(visitor, "Write");
   await press(visitor, "Write");
   await visitor.stage("Written");
-  for (const name of ["Crash", "Restart n2", "Read"]) await press(visitor, name);
+  await press(visitor, "Crash");
+  await visitor.press("Play");
+  for (const name of ["Restart n2", "Read"]) await press(visitor, name);
   await row(page, "Restart n2").click();
   await visitor.stage("Replay WAL");
   await visitor.press("Add a note");

@@ -55,7 +55,7 @@ async fn a_crash_empties_the_memory_and_a_restart_refills_it_from_the_disk() {
     assert_eq!(tiles(&screen, "n1", ".on-disk .logged"), ["1-8", "9-9"]);
     assert_eq!(screen.texts(".logs-value > small"), ["no answer", "pet is", "pet is"]);
     screen.click("Restart n1").await;
-    screen.click("Replay").await;
+    screen.click("Replay WAL").await;
     assert_eq!(tiles(&screen, "n1", ".in-memory .replayed"), ["1-8", "9-9"]);
     screen.click("Previous").await;
     assert_eq!(tiles(&screen, "n1", ".in-memory .logged"), [""; 0]);

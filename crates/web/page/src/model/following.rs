@@ -79,7 +79,7 @@ impl Page {
                 // Its curves would change with every stage that is about another server.
                 self.chosen.has_server |= *view == View::OverTime;
             }
-            PageEvent::Show(_) | PageEvent::OpenDetail(_) => self.chosen.view = Some(View::Inside),
+            PageEvent::OpenDetail(_) => self.chosen.view = Some(View::Inside),
             _ => {}
         }
     }

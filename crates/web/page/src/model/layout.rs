@@ -154,6 +154,8 @@ impl Page {
         self.navigation.verdict = cell.map_or_default(|cell| cell.sentence.clone());
         self.navigation.left_test = test.filter(|_| self.navigation.layout == Layout::Story);
         self.navigation.recovery = Recovery::Opening;
+        // The crash test is about one server's files.
+        self.chosen.view = Some(View::Inside);
     }
 
     /// Returns the address of what is shown; none while the link in the address is that address.

@@ -3,10 +3,10 @@
 //! The number of rows, columns and tiles is bounded, whatever the size of the cluster and of its logs.
 
 mod axis;
+#[cfg(test)]
+mod picture_tests;
 mod standing;
 mod strip;
-#[cfg(test)]
-mod tests;
 
 use std::rc::Rc;
 

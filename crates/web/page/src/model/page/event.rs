@@ -56,7 +56,7 @@ pub(crate) enum PageEvent {
     OverTime(Choice),
     /// A server was marked or unmarked for the next partition.
     Mark(Node),
-    /// A tab was chosen.
+    /// The server shows another panel, in whichever tab is open.
     Show(Panel),
     /// A row of a detailed panel was chosen in a picture.
     OpenDetail(Detail),

@@ -342,6 +342,10 @@ fn every_tile_bar_count_and_flag_of_zookeeper_is_true_under_random_faults() {
         );
         check_run(&text, 14_000 * MILLISECOND_NS, &mut seen);
     }
+    // Few seeds leave a leader with proposals that nobody else has.
+    let deposed = "cluster zookeeper nodes=3 seed=1 tickTime=100ms\n\
+        0s load put key=/k value=9B rate=100/s\n2s isolate leader\n5s heal\n";
+    check_run(deposed, 6_000 * MILLISECOND_NS, &mut seen);
     let Seen { unsynced, conflicts, flags, uncommitted, down, commands, .. } = seen;
     let all = [unsynced, conflicts, flags, uncommitted, down, commands];
     assert!(all.iter().all(|count| *count > 0), "{seen:?}");
