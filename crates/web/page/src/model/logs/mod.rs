@@ -64,7 +64,7 @@ pub(crate) struct Row {
     /// One server, or several equal followers.
     pub(crate) nodes: Vec<Node>,
     pub(crate) facts: Facts,
-    /// The size of its database or tree. Of several servers, the largest.
+    /// The size of the largest database or tree among its servers.
     pub(crate) state_bytes: Option<u64>,
     /// The tiles in memory, once the server has started.
     pub(crate) memory: Option<Vec<Tile>>,
@@ -96,7 +96,7 @@ pub(crate) struct Facts {
     pub(crate) has_lost_power: bool,
 }
 
-/// What stands below a column, about its last entry.
+/// What the line below a column says about its last entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Count {
     pub(crate) position: u64,

@@ -85,7 +85,7 @@ fn look(cluster: &Cluster, cargo: &Cargo, room: f64) -> (Classes, Option<String>
     (class.into(), words::cargo(cargo, cluster.has_epochs))
 }
 
-/// Returns how much of its way a message has gone. A held message rests in the middle.
+/// Returns how far a message has traveled, from 0 to 1. A held message rests in the middle.
 #[expect(clippy::cast_precision_loss, reason = "drawing needs no nanosecond")]
 fn share(transit: &Transit, now_ns: u64) -> f64 {
     let Some(arrives_ns) = transit.arrives_ns else { return 0.5 };
