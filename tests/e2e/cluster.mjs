@@ -111,7 +111,8 @@ async function partitionsAddUp(visitor) {
   await visitor.says("n5 is the leader");
   for (const names of [["n1", "n2"], ["n3"]]) {
     for (const name of names) await page.locator(`[data-server=${name}] .logs-who`).click({ modifiers: ["Shift"] });
-    await press(visitor, "Partition");
+    await page.locator(".acts").getByRole("button", { name: "Partition" }).click();
+    await page.locator(".step-text", { hasText: `: ${names.join(", ")} |` }).waitFor();
   }
   await page.locator(".step-text", { hasText: "n3 | n1, n2 | n4, n5" }).waitFor();
   await until("five servers without a majority", async () => (await page.locator(".logs-badges .fault").count()) === 5);
@@ -148,7 +149,9 @@ async function heightsOfMessage(visitor) {
   await visitor.says("n2 is the leader");
   const heights = visitor.page.evaluate(async () => {
     const seen = new Set();
-    while (!document.querySelector("[data-over=true]")) {
+    const bar = () => document.querySelector(".play-stages").dataset;
+    const before = bar().action;
+    while (bar().action === before || bar().over !== "true") {
       seen.add(document.querySelector(".transit.carries[data-to=n3] > b")?.offsetTop);
       await new Promise((later) => setTimeout(later, 10));
     }

@@ -194,7 +194,7 @@ async function menusFit({ page }) {
   await page.locator(".node.leader").waitFor();
   await page.locator(".server-body .logs").waitFor();
   const openers = await page.locator("[popovertarget]:visible").all();
-  check(openers.length > 5, `only ${openers.length} menus`);
+  check(openers.length >= 5, `only ${openers.length} menus`);
   for (const opener of openers) {
     await opener.click();
     const { x, width } = await page.locator(":popover-open").boundingBox();

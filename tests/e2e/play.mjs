@@ -41,7 +41,8 @@ async function untrue(isStarting) {
     }
   }
   const panel = document.querySelector(".server-body");
-  expect(innerWidth < 960 || panel.scrollHeight <= panel.clientHeight + 1, "Storage needs scrolling");
+  const excess = panel.scrollHeight - panel.clientHeight;
+  expect(innerWidth < 960 || excess <= 1, `Storage needs scrolling by ${excess} px`);
   return found;
 }
 

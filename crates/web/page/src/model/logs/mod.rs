@@ -22,6 +22,8 @@ const TWO_STRIPS_MAX: usize = 5;
 /// A story or a challenge has less room for two strips.
 const GUIDED_TWO_STRIPS_MAX: usize = 3;
 const ROWS_MAX: usize = 9;
+/// Under a load, more columns would only flicker, and slow down each frame.
+const BUSY_COLUMNS: usize = 4;
 
 /// What the picture shows.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -34,7 +36,8 @@ pub(crate) struct Cluster {
     pub(crate) key: Option<String>,
     pub(crate) palette: Palette,
     pub(crate) has_epochs: bool,
-    pub(crate) has_load: bool,
+    /// Whether a load is playing, so that the newest entries change with every frame.
+    pub(crate) is_busy: bool,
     /// Whether each row has a strip for its disk below the one for its memory.
     pub(crate) has_two_strips: bool,
     pub(crate) selected: Option<Node>,
@@ -121,7 +124,7 @@ impl Cluster {
             key: scene.annotations.key.clone(),
             palette: scene.annotations.palette.clone(),
             has_epochs,
-            has_load: scene.clients.has_load,
+            is_busy: scene.clients.has_load && scene.playback.playing,
             has_two_strips: has_room && !hides_disks,
             selected: None,
             focus: None,
@@ -150,8 +153,8 @@ impl Cluster {
         }
         let base = logs.iter().map(|log| log.current().base.0).min();
         let uncounted = base.filter(|_| !self.figure.is_empty());
-        // Under a load, the differences come and go with every frame.
-        let room = if self.has_load { Room { narrow: room.wide, ..room } } else { room };
+        let few = room.wide.min(BUSY_COLUMNS);
+        let room = if self.is_busy { Room { wide: few, narrow: few } } else { room };
         let axis = uncounted
             .map_or_else(|| Axis::of(&logs, self.focus, self.has_epochs, room), Axis::of_figure);
         let (groups, hidden) = self.groups();

@@ -119,7 +119,7 @@ pub(crate) fn Logs(Props { cluster, setting, transits }: &Props) -> Html {
         (!cluster.figure.is_empty()).then_some("figure"),
         (!has_values).then_some("no-values"),
         is_compact.then_some("compact"),
-        cluster.has_load.then_some("busy")
+        cluster.is_busy.then_some("busy")
     );
     let rows = picture.rows.iter().map(|row| {
         let node = row.nodes[0];

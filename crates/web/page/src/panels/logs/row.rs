@@ -30,6 +30,7 @@ pub(super) struct Look {
     pub(super) has_epochs: bool,
     pub(super) has_terms: bool,
     pub(super) is_figure: bool,
+    pub(super) is_busy: bool,
     has_two_strips: bool,
     key: Option<String>,
     setting: Setting,
@@ -45,6 +46,7 @@ impl Look {
             has_epochs: cluster.has_epochs,
             has_terms: picture.has_terms,
             is_figure,
+            is_busy: cluster.is_busy,
             has_two_strips: cluster.has_two_strips,
             key: cluster.key.clone().filter(|_| !is_figure),
             setting,
@@ -188,7 +190,7 @@ fn badge(badge: Badge) -> Html {
 
 fn memory(Props { row, look, pointed, .. }: &Props, replayed: u64) -> Html {
     let strip = Strip { look, pointed: *pointed, replayed, differing: &row.differing };
-    let has_tile = |next: u64| row.facts.memory.is_some_and(|(_, last)| next <= last);
+    let has_tile = |left: f64| row.memory.iter().flatten().any(|tile| tile.borders.1 > left);
     html! {
         <div class="logs-strip in-memory" aria-hidden="true">
             <span>{ words::MEMORY.html() }</span>
@@ -207,7 +209,7 @@ fn memory(Props { row, look, pointed, .. }: &Props, replayed: u64) -> Html {
                 }
                 if let Some((next, borders)) = row.facts.next.zip(row.next_at).filter(|_| row.memory.is_some() && !look.is_figure) {
                     <b
-                        class={classes!("logs-next", has_tile(next).then_some("above"))}
+                        class={classes!("logs-next", has_tile(borders.0).then_some("above"))}
                         data-first={next.to_string()}
                         ~style={placed(borders)}
                     >
@@ -233,7 +235,7 @@ fn disk(Props { row, look, pointed, .. }: &Props) -> Html {
 }
 
 fn tiles_of(strip: &Strip<'_>, tiles: &[Tile]) -> Html {
-    tiles.iter().map(|one| tile::draw(strip, one)).collect()
+    tiles.iter().enumerate().map(|(at, one)| tile::draw(strip, at, one)).collect()
 }
 
 /// Draws the snapshot's flag on the side of its entry that has room for it.

@@ -2,6 +2,7 @@
 
 use sim_view::{Color, Content, Label, Palette};
 use yew::prelude::*;
+use yew::virtual_dom::Key;
 
 use super::row::Look;
 use super::{SMALL, fitting, placed, room};
@@ -22,17 +23,22 @@ pub(super) struct Strip<'a> {
     pub(super) differing: &'a [u64],
 }
 
-pub(super) fn draw(strip: &Strip<'_>, tile: &Tile) -> Html {
+/// Draws the tile with this number in its strip.
+pub(super) fn draw(strip: &Strip<'_>, at: usize, tile: &Tile) -> Html {
     let look = strip.look;
+    // An element stays with its entry, so that it slides. Under a load nothing slides, and new elements are slow.
+    let key = |kind: String| if look.is_busy { at.into() } else { Key::from(kind) };
     let (class, forms) = match &tile.kind {
-        Kind::Entries(held) => return entries(strip, tile, held),
+        Kind::Entries(held) => {
+            return entries(strip, tile, held, key(format!("{} {}", tile.first, held.terms.0)));
+        }
         Kind::Compacted => ("logs-hollow", logs::compacted(look.has_epochs)),
         Kind::InSnapshot(files) => ("logs-hollow", logs::in_snapshot(*files)),
         Kind::Damaged(damage) => ("logs-hollow broken", logs::damaged(*damage)),
     };
     html! {
         <span
-            key={format!("{class} {}", tile.first)}
+            key={key(format!("{class} {}", tile.first))}
             {class}
             data-first={tile.first.to_string()}
             data-last={tile.last.to_string()}
@@ -50,7 +56,7 @@ fn names(look: &Look, tile: &Tile) -> Vec<String> {
     vec![name(tile.first), name(tile.last)]
 }
 
-fn entries(strip: &Strip<'_>, tile: &Tile, held: &Held) -> Html {
+fn entries(strip: &Strip<'_>, tile: &Tile, held: &Held, key: Key) -> Html {
     let look = strip.look;
     let room = room(tile.borders, look.width);
     let command =
@@ -85,7 +91,7 @@ fn entries(strip: &Strip<'_>, tile: &Tile, held: &Held) -> Html {
     let is_noted = !held.is_synced && terms.is_none() && !look.is_figure;
     html! {
         <span
-            key={format!("{} {}", tile.first, held.terms.0)}
+            key={key}
             {class}
             title={command.map(Label::to_string)}
             data-first={tile.first.to_string()}
