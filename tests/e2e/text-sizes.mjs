@@ -66,6 +66,8 @@ async function everyView(visitor, screen, engine) {
   await page.locator("[popovertarget=cluster-menu]", { hasText: engine }).waitFor();
   await visitor.hurry();
   await visitor.call("play", "1/10");
+  await look("no-writes", ".logs-row");
+  await visitor.show("Storage");
   await look("empty", ".inside");
   await visitor.press("Write");
   await visitor.stage("Written");
