@@ -130,6 +130,7 @@ async function samples(visitor, screen) {
   await repaired(visitor, "ZooKeeper");
   await reads(page, ".reading-head h2", "repaired");
   await button(page, "Boot the repaired copy").click();
+  await visitor.tab("inside");
   await page.getByRole("heading", { name: "Data tree" }).waitFor();
   same(await visitor.output("get -w /greeting").then((said) => said.trim()), "hello", "the repaired node");
   await visitor.unfold();
