@@ -8,7 +8,7 @@ import { PAUSED_ENSEMBLE, PAUSED_ENSEMBLE_OF_FIVE } from "./starts.mjs";
 /** Opens a paused ensemble, and adds two clients: one owns a node, and the other watches it. */
 async function begin(visitor, link) {
   await visitor.call("load", link);
-  await visitor.cluster("ZooKeeper");
+  await visitor.page.locator("[popovertarget=cluster-menu]", { hasText: "ZooKeeper" }).waitFor();
   await visitor.leader();
   await visitor.drawer("console");
   for (const line of ["as watcher on n1 addWatch /worker", "as worker on n2 connect -t 4s", "as worker create -e /worker ready"]) await visitor.output(line);

@@ -74,7 +74,7 @@ async function etcd(visitor, screen) {
   await visitor.unfold();
   await page.locator("#server-n1").click();
   check((await visitor.type("crsh n1")).includes("crash"), "a refusal has its suggestion");
-  await tabs(visitor, screen, { servers: "对比服务器", raft: "Raft 日志", loop: "Ready 循环",
+  await tabs(visitor, screen, { cluster: "Cluster", raft: "Raft 日志", loop: "Ready 循环",
     wal: "预写日志", database: "数据库", keys: "key 索引" });
   for (const drawer of ["console", "events", "invariants"]) {
     await visitor.drawer(drawer);
@@ -116,7 +116,7 @@ async function zookeeper(visitor, screen) {
   await visitor.hurry();
   await visitor.output("create /greeting hello");
   await visitor.call("pause");
-  await tabs(visitor, screen, { ensemble: "集群", "zookeeper-servers": "对比服务器",
+  await tabs(visitor, screen, { ensemble: "集群", "zookeeper-cluster": "Cluster",
     log: "事务日志", tree: "数据树", "zookeeper-sessions": "会话",
     leader: "leader 与 quorum" });
   await fromTopBar(visitor, "打开数据目录");

@@ -47,9 +47,12 @@ async function diagram(visitor) {
   await visitor.goTo(4_400);
   // Beside the crash, it would look like that step's reply.
   await reply.waitFor({ state: "detached" });
-  await page.locator(".tally .vote").nth(2).waitFor();
+  await page.locator(".tally", { hasText: "2 of 3 votes" }).waitFor();
   same(await page.locator(".node .value").allTextContents(), ["<b>red", "<b>red"], "the values of the running servers");
-  same(await page.locator(".tally .vote").allTextContents(), ["✓n3", "✓n2", "n1"], "the votes");
+  await visitor.show("Cluster");
+  await page.locator("[data-server=n2] .vote").waitFor();
+  same(await page.locator(".logs-badges .vote").allTextContents(), ["votes for n3", "2 of 3 votes"], "the votes");
+  await visitor.show("Messages");
   // The last of these arrows is the vote that n3 got.
   const onVote = await page.locator(".roll .hop.m-vote").evaluate((path) => {
     const [, ...ends] = [...path.getAttribute("d").matchAll(/M(\d+) (\d+)L(\d+) (\d+)/g)].at(-1).map(Number);

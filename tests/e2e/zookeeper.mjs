@@ -7,6 +7,7 @@ import { visit } from "./session.mjs";
 /** Begins a session of ZooKeeper, as people do. */
 async function choose(visitor) {
   await visitor.choose("cluster", "ZooKeeper, 1 server");
+  await visitor.tab("inside");
   await visitor.page.getByRole("heading", { name: "Data tree" }).waitFor();
   await visitor.hurry();
 }
