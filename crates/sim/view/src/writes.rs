@@ -134,13 +134,14 @@ impl Color {
         Color::named(value).unwrap_or(Color::HASHED[hash % Color::HASHED.len()])
     }
 
-    /// Returns the color that a value names, if any. Red is not among them, because it marks conflicts and damage.
+    /// Returns the color that a value names, if any.
     pub fn named(value: &str) -> Option<Color> {
         Some(match value.to_ascii_lowercase().as_str() {
             "teal" | "cyan" => Color::Teal,
             "amber" | "yellow" | "orange" => Color::Amber,
             "blue" => Color::Blue,
-            "pink" => Color::Pink,
+            // Red itself marks conflicts and damage.
+            "pink" | "red" => Color::Pink,
             "lime" => Color::Lime,
             "violet" | "purple" => Color::Violet,
             "green" => Color::Green,

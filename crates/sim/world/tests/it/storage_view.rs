@@ -178,17 +178,17 @@ fn storage_reports_compactions_snapshots_and_defragmentation() {
 #[test]
 fn followed_writes_outlast_reads_and_take_the_color_that_they_name() {
     let mut text =
-        "cluster etcd nodes=1 seed=1\n1s put a 1\n2s put a GREEN\n3s put b 2\n4s del a\n5s put c 3\n"
+        "cluster etcd nodes=1 seed=1\n1s put a 1\n2s put a RED\n3s put b 2\n4s del a\n5s put c 3\n"
             .to_owned();
     (0..20).for_each(|number| writeln!(text, "{}ms get a", 6_000 + number * 50).unwrap());
     let (_, writes) = view(&mut Viewer::new(), &crate::support::played(&text), Node(1), None);
     let found: Vec<(String, Color)> =
         writes.iter().map(|write| (write.label.to_string(), write.color)).collect();
     let expected = [
-        ("a=GREEN", Color::Green),
+        ("a=RED", Color::Pink),
         ("b=2", Color::Blue),
         ("del a", Color::Slate),
-        ("c=3", Color::Pink),
+        ("c=3", Color::Teal),
     ];
     assert_eq!(found, expected.map(|(label, color)| (label.to_owned(), color)));
 }
@@ -277,8 +277,7 @@ fn storage_colors_tell_the_values_of_the_lessons_and_the_workbench_apart() {
 
 #[test]
 fn a_value_never_has_the_color_of_the_five_before_it_and_keeps_its_color() {
-    let values =
-        ["milk", "dog", "oslo", "cat", "x", "red", "fox", "otter", "y", "owl", "z", "green"];
+    let values = ["red", "milk", "dog", "oslo", "cat", "x", "fox", "otter", "y", "owl", "z"];
     assert_eq!(Color::of("milk"), Color::of("dog"), "the usual colors");
     let lines = (2..).zip(values).map(|(second, value)| format!("{second}s put k {value}\n"));
     let mut world =
@@ -300,7 +299,7 @@ fn a_value_never_has_the_color_of_the_five_before_it_and_keeps_its_color() {
         colors.push(color);
         assert!(values.iter().zip(&colors).all(|(own, color)| palette.of_value(own) == *color));
     }
-    assert_eq!(colors[11], Color::Green);
+    assert_eq!(colors[0], Color::Pink);
 }
 
 #[test]

@@ -69,6 +69,8 @@ fn pictures_carry_only_the_list_that_is_on_the_screen() {
     let selection = page.selection().query;
     assert_eq!((selection.node, selection.keys.rows), (Some(Node(2)), 0));
     let page = page.after(PageEvent::Show(Panel::Keys));
+    assert_eq!(page.selection().query.keys.rows, 0, "in another tab");
+    let page = page.after(PageEvent::View(crate::model::following::View::Inside));
     assert_eq!(page.selection().query.keys, Window { first: 0, rows: ROWS / 4 });
     let part = Window { first: 40, rows: 60 };
     let page = page.after(PageEvent::Scroll(part));
