@@ -35,7 +35,8 @@ fn enter(world: &mut World, lines: &[String]) {
 fn installs_snapshot(mut world: World, node: Node) -> bool {
     typed(&mut world, "heal");
     let query = Query { node: Some(node), has_storage: true, ..Query::default() };
-    let (mut viewer, mut has_installed) = (Viewer::new(), false);
+    let mut viewer = Viewer::new();
+    let mut has_installed = false;
     for _ in 0..30 {
         world.run_until(world.now_ns() + 100 * sim::base::MILLISECOND_NS);
         let changes = viewer.view(&world, &query).storage.unwrap().changes;
@@ -57,7 +58,8 @@ fn a_follower_gets_a_snapshot_exactly_if_the_picture_says_so() {
         lines.extend([format!("on {leader} snapshot take"), format!("on {leader} put pet fox")]);
         enter(&mut world, &lines);
         let all = logs(&world);
-        let (leading, last) = (all[leader.index()].current(), all[follower.index()].last().0);
+        let leading = all[leader.index()].current();
+        let last = all[follower.index()].last().0;
         assert_eq!(leading.last().0 - last, missed as u64 + 1);
         let has_gap = last < leading.base.0;
         assert_eq!(has_gap, installs_snapshot(world, follower), "{missed} entries");
@@ -131,7 +133,8 @@ fn an_old_zookeeper_leader_diverges_until_it_follows_the_next() {
 #[test]
 fn a_repair_sends_a_rejection_and_then_the_entries_from_the_conflict_on() {
     let mut world = world(include_str!("../../../../../www/scenarios/log-matching.scn"));
-    let (mut viewer, mut sent) = (Viewer::new(), Vec::new());
+    let mut viewer = Viewer::new();
+    let mut sent = Vec::new();
     while world.now_ns() < 6 * sim::scenario::SECOND_NS && world.step().is_some() {
         let view = viewer.view(&world, &Query { has_logs: true, ..Query::default() });
         sent.extend(view.transits.into_iter().filter_map(|transit| match transit.cargo {
