@@ -60,7 +60,12 @@ impl Ring {
             let area = self.beside(server.index(), NOTE, 12.0, self.aside(server));
             self.notes.push((server, area));
         }
-        // A tally or a label that would hide something is left out. The Messages panel has every vote.
+        // A label or a tally that would hide something is left out. The rows of *Cluster* have every vote.
+        for (side, group) in
+            wanted.sides.iter().enumerate().filter(|_| wanted.sides.len() <= SIDES_MAX)
+        {
+            self.sides.extend(self.seat_side(group).map(|area| (side, area)));
+        }
         for &(candidate, voters) in &wanted.tallies {
             let area = self.beside(
                 candidate.index(),
@@ -69,11 +74,6 @@ impl Ring {
                 self.aside(candidate),
             );
             self.tallies.extend(self.is_clear_of(area).then_some((candidate, area)));
-        }
-        for (side, group) in
-            wanted.sides.iter().enumerate().filter(|_| wanted.sides.len() <= SIDES_MAX)
-        {
-            self.sides.extend(self.seat_side(group).map(|area| (side, area)));
         }
         self
     }
@@ -340,6 +340,20 @@ mod tests {
                 assert!(!ring.is_walled_off(ring.places[server.index()], card.middle), "{what}");
                 assert!(ring.tallies.iter().all(|(_, tally)| !tally.overlaps(card)), "{what}");
             }
+        }
+    }
+
+    #[test]
+    fn votes_never_displace_the_labels_of_a_partition() {
+        let all: Vec<Node> = (0..5).map(Node::at).collect();
+        let groups = vec![all[..2].to_vec(), all[2..].to_vec()];
+        let quiet = Wanted { sides: groups.clone(), ..Wanted::default() };
+        let voting = Wanted { tallies: vec![(all[0], 5), (all[1], 5)], ..quiet.clone() };
+        for stage in STAGES.into_iter().chain([Extent { width: 448.0, height: 478.0 }]) {
+            let ring = Ring::new(5, &groups, stage, Style::Plain);
+            let labels = ring.clone().seat_all(&quiet).sides;
+            assert_eq!(labels.len(), 2, "{stage:?}");
+            assert_eq!(ring.seat_all(&voting).sides, labels, "{stage:?}");
         }
     }
 }
