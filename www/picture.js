@@ -11,6 +11,8 @@ const WIDE = { width: 1000, height: 720 };
 const PHONE = { width: 390, height: 844 };
 /** The elements whose content the page computes from their size (panels/size.rs). */
 const MEASURED = "[data-measured]";
+/** The weights that the font has. */
+const WEIGHTS = "400 700";
 /** A new size can change the content, which changes other sizes. A playing run may never come to rest. */
 const PASSES_MAX = 5;
 
@@ -41,8 +43,8 @@ async function drawInFrame(isDark, size) {
   const resized = [];
   const frame = await openFrame(size);
   try {
-    await addStyles(frame.contentDocument, isDark);
-    return await rasterize(await layOut(screen, frame.contentDocument, resized));
+    const [font] = await Promise.all([addFont(frame.contentDocument), addStyles(frame.contentDocument, isDark)]);
+    return await rasterize(await layOut(screen, frame.contentDocument, resized), font);
   } finally {
     frame.remove();
     for (const animation of resized) animation.cancel();
@@ -51,13 +53,12 @@ async function drawInFrame(isDark, size) {
   }
 }
 
-async function rasterize(figure) {
+async function rasterize(figure, font) {
   const styleOf = (element) => figure.ownerDocument.defaultView.getComputedStyle(element);
   const context = await createContext(figure, {
     scale: 2,
     backgroundColor: styleOf(figure.ownerDocument.body).backgroundColor,
-    // The page has only system fonts, so there are none to embed.
-    font: false,
+    font: { cssText: font },
     // Copying hidden elements would take most of the time.
     filter: (node) => !node.tagName || styleOf(node).display !== "none",
     onCloneEachNode({ style }) {
@@ -101,17 +102,34 @@ async function openFrame(size) {
   return frame;
 }
 
+/** Loads the page's font into a frame's document. Returns a rule that contains it, because an image loads nothing. */
+async function addFont(target) {
+  const bytes = new Uint8Array(await (await fetchPart("link[as=font]")).arrayBuffer());
+  const face = new target.defaultView.FontFace("Inter", bytes, { weight: WEIGHTS });
+  target.fonts.add(await face.load());
+  const source = `url(data:font/woff2;base64,${btoa(String.fromCharCode(...bytes))})`;
+  return `@font-face { font-family: Inter; font-weight: ${WEIGHTS}; src: ${source}; }`;
+}
+
+/** Fetches a file that the page links to. A link in the frame would not reach the service worker in every browser. */
+async function fetchPart(selector) {
+  const response = await fetch(document.querySelector(selector).href);
+  // Some hosts answer with the page if a file is missing.
+  const isThere = response.ok && !/html/.test(response.headers.get("content-type"));
+  if (!isThere) throw new Error(`the site no longer has ${response.url}`);
+  return response;
+}
+
 /** Gives a frame's document the page's style sheet and language. */
 async function addStyles(target, isDark) {
   const root = target.documentElement;
   root.lang = document.documentElement.lang;
   root.dataset.theme = isDark ? "dark" : "light";
   root.dataset.picture = "";
-  // A link in the frame would not reach the service worker in every browser.
-  const response = await fetch(document.querySelector("link[rel=stylesheet]").href);
-  if (!/css/.test(response.headers.get("content-type"))) throw new Error(`the site no longer has ${response.url}`);
+  const response = await fetchPart("link[rel=stylesheet]");
   const sheet = new target.defaultView.CSSStyleSheet();
-  sheet.replaceSync(await response.text());
+  // `addFont` replaces the rule that would load the font.
+  sheet.replaceSync((await response.text()).replace(/@font-face {.*?}/, ""));
   target.adoptedStyleSheets = [sheet];
 }
 

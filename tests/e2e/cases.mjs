@@ -19,6 +19,7 @@ import { editor } from "./editor.mjs";
 import { ensemble } from "./ensemble.mjs";
 import { figures } from "./figures.mjs";
 import { kubernetes } from "./kubernetes.mjs";
+import { labels } from "./labels.mjs";
 import { languages } from "./languages.mjs";
 import { large } from "./large.mjs";
 import { layouts } from "./layouts.mjs";
@@ -63,7 +64,7 @@ import { randomUsers } from "./random-user.mjs";
 const GROUPS = {
   browsers, tutorial, stories, randomUsers, arrival, usersWork, editor, course, tryIt, exercises, play, disk, crashTest,
   phoneLessons, textSizes, calm, reopening, typing,
-  looks, languages, layouts, manual, sources, live, requests, moments, pictures, panels, storage, workbench, sharing,
+  labels, looks, languages, layouts, manual, sources, live, requests, moments, pictures, panels, storage, workbench, sharing,
   steps, whatIf, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs,
   cluster, overTime, articles, twoLists, large, figures, offline, building, session,
 };

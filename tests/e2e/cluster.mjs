@@ -144,6 +144,37 @@ async function linkIsCut(visitor) {
   }
 }
 
+async function repairByMessages(visitor) {
+  const { page } = visitor;
+  await showScreen(visitor, "conflict");
+  await visitor.says("n1 has no entry 15 of term 3, so it rejects the append.");
+  same(await page.locator(".transit.arrived").getAttribute("data-to"), "n1", "the message in the picture");
+  for (const sentence of ["n5 has no entry 15", "n1 has rejected the append", "n5 has rejected", "n1 overwrites its log"]) {
+    await visitor.press("Next");
+    await visitor.says(sentence);
+  }
+  await visitor.tab("messages");
+  await visitor.press("Previous");
+  await visitor.says("n5 has rejected");
+  await page.locator(".roll .cargo.refusal").first().waitFor();
+  const dashes = (selector) => page.locator(selector).first().evaluate((one) => getComputedStyle(one).strokeDasharray);
+  check((await dashes(".roll .hop.reply")) !== (await dashes(".roll .hop:not(.reply)")), "a reply looks like a request");
+  await accessible(visitor, "a message in the diagram");
+}
+
+async function faultKeepsMessage(visitor) {
+  const { page } = visitor;
+  await visitor.says("n2 is the leader");
+  await press(visitor, "Write");
+  await visitor.stage("Synced");
+  await visitor.press("Next");
+  await visitor.says("appends it.");
+  const follower = await page.locator(".transit.arrived").getAttribute("data-to");
+  await press(visitor, "Crash");
+  await visitor.press("Edit");
+  await page.locator(".step-rows .open").getByText(`Append, n2 → ${follower}`).first().waitFor({ state: "attached" });
+}
+
 /** Returns the heights at which a write's first message is drawn while it plays. */
 async function heightsOfMessage(visitor) {
   await visitor.says("n2 is the leader");
@@ -183,6 +214,8 @@ export const cluster = [
   ),
   { claim: "cluster: the tabs keep their places, and a reload keeps the open one", test: from(PAUSED_ETCD, tabsStay) },
   { claim: "cluster: two servers crash at one moment", journey: true, test: from(PAUSED_ENSEMBLE_OF_FIVE, crashesShareMoment) },
+  { claim: "cluster: a repair goes message by message", journey: true, test: from("#workbench", repairByMessages) },
+  { claim: "cluster: a fault is made at a message", test: from(PAUSED_ETCD, faultKeepsMessage) },
   { claim: "cluster: a second partition adds a group", test: from(PAUSED_ENSEMBLE_OF_FIVE, partitionsAddUp) },
   { claim: "cluster: a click cuts and restores a link", test: from(PAUSED_ETCD, linkIsCut) },
   { claim: "cluster: an entry travels to its follower", test: from(PAUSED_ETCD, entryTravels) },

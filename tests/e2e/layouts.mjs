@@ -168,7 +168,7 @@ async function workbench(visitor) {
   await visitor.hurry();
   await visitor.output("partition n1 n2 | n3 n4 n5");
   await visitor.call("pause");
-  await button(page, "Event ›").waitFor();
+  await button(page, "Play").waitFor();
   await page.locator(".stage .side").nth(1).waitFor();
   same(await page.locator(".stage .side").allTextContents(), ["2 of 5 · no quorum", "3 of 5 · has quorum"], "the sides");
   for (const name of ["n1", "n2", "n3", "n4", "n5"]) {

@@ -254,7 +254,7 @@ export function illegible(selector) {
       const { data, parentElement: parent } = walker.currentNode;
       if (!data.trim() || getComputedStyle(parent).fill === "none" || !parent.checkVisibility({ opacityProperty: true, visibilityProperty: true })) continue;
       // Messages in flight pass over each other, and a screen reader's text is not drawn.
-      if (parent.closest(".msg, .transit, .only-heard")) continue;
+      if (parent.closest(".msg, .transit:not(.resting), .only-heard")) continue;
       const range = new Range();
       range.selectNode(walker.currentNode);
       if (root.matches(".inside") && parseFloat(getComputedStyle(parent).fontSize) < 13) found.push(`${data} is small`);

@@ -186,6 +186,7 @@ async function everyStage() {
 
 async function retell(visitor) {
   const { page } = visitor;
+  await visitor.tab("inside");
   await visitor.press("From the start");
   await page.locator(".previous[aria-disabled=true]").waitFor();
   const stages = await page.evaluate(everyStage);

@@ -184,7 +184,7 @@ export const session = [
         await page.locator(".transcript .waiting", { hasText: "time is paused" }).waitFor();
         same((await visitor.state()).event, event + 1n, "it is sent, and nothing else happened");
         await until("the answer", async () => {
-          await page.getByRole("button", { name: "Event ›" }).click();
+          await visitor.choose("speed", "Next event");
           return (await page.locator(".exchange .said").count()) > 0;
         });
         same(await page.locator(".exchange .said").innerText(), "OK", "the answer");

@@ -17,7 +17,7 @@ pub(crate) const STYLES: &str = "styles.css";
 /// The library that turns elements into a PNG.
 pub(crate) const RASTERIZER: &str = "rasterizer.js";
 /// The files that Trunk does not hash. A file must precede its referrers, because renaming it changes their content.
-const FILES: [File; 18] = [
+const FILES: [File; 19] = [
     ("worker_bg.wasm", &["worker.js"]),
     ("worker.js", &["worker_loader.js"]),
     ("worker_loader.js", &[DOCUMENT]),
@@ -30,6 +30,7 @@ const FILES: [File; 18] = [
     (RASTERIZER, &["picture.js", DOCUMENT]),
     ("picture.js", &[DOCUMENT]),
     (SCENARIOS, &[DOCUMENT]),
+    ("inter.woff2", &[STYLES, DOCUMENT]),
     (STYLES, &[DOCUMENT]),
     ("sources.txt", &[DOCUMENT]),
     ("samples.tgz", &[DOCUMENT]),

@@ -6,8 +6,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::Label;
-use crate::base::Node;
+use crate::base::{Node, Role};
+use crate::{Label, StageName};
 
 /// A request that has become a log entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -91,6 +91,29 @@ pub enum Claim {
     Transaction(Node, u64, Label),
     /// The running server's log in memory has no entry up to this index.
     Dropped(Node, u64),
+    /// Something is so on this server.
+    On(Node, Fact),
+}
+
+/// What a server has, or does, after a message has arrived.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Fact {
+    /// It is not running.
+    Down,
+    /// It has this role in this term. A ZooKeeper server has none.
+    Role(Role, Option<u64>),
+    /// Whether its log has the entry with this position and term.
+    Has(u64, u64, bool),
+    /// Its log ends at this position.
+    EndsAt(u64),
+    /// Whether it counts this position as committed.
+    Commits(u64, bool),
+    /// It votes for this server.
+    VotesFor(Node),
+    /// Unless it stops first, it sends this server such a message.
+    Sends(Node, StageName),
+    /// Unless it stops first, it answers this candidate with yes.
+    Grants(Node),
 }
 
 /// Work that a server has saved apart from its log.

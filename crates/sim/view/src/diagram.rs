@@ -51,6 +51,10 @@ pub struct Hop {
     pub fate: Fate,
     /// A word for a request or reply of a client that is no workload: the value, or the verb.
     pub tag: Option<Tag>,
+    /// What a message between servers carries, unless it is faint.
+    pub cargo: Option<crate::Cargo>,
+    /// Whether it answers another message.
+    pub is_reply: bool,
 }
 
 impl Hop {

@@ -33,6 +33,7 @@ mod side;
 mod sizes;
 mod stage_name;
 mod stages;
+mod step_moment;
 mod steps;
 mod storage;
 mod story;
@@ -51,7 +52,7 @@ pub use crate::base::{Node, Outcome, RecordPosition, RequestKind, Role, Timer, T
 
 pub use annotations::{Annotations, Client, ClientName, ClientView, Reply, Tally, Value};
 pub use challenge::{ChallengeView, MOVES_MAX, MoveView};
-pub use claim::{Claim, LoggedWrite, Saved};
+pub use claim::{Claim, Fact, LoggedWrite, Saved};
 pub use cluster::{
     ClientsView, ClusterView, Condition, Endpoint, ExpectationView, InvariantView, LogLine,
     LossView, MessageClass, MessageView, NodeView, WatcherView,
@@ -89,7 +90,8 @@ pub use server::{
 pub use side::SideView;
 pub use sizes::{Cause, CauseKind, Metric, Sample, Sizes, SlowWrite};
 pub use stage_name::StageName;
-pub use stages::{ActionView, Call, Offer, Picture, Place, Remedy, Scope, StageView};
+pub use stages::{ActionView, ArrivalView, Call, Offer, Picture, Place, Remedy, Scope, StageView};
+pub use step_moment::{StepMessage, StepMoment};
 pub use steps::{RunRow, StepsView};
 pub use storage::{
     DatabaseView, DiskLog, Gauge, IndexRow, IndexView, MemoryLog, NodeSample, OldEntry, Opened,

@@ -5,7 +5,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Label, Node};
+use crate::{Label, Node, StageName};
 
 /// What a log entry holds.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -85,7 +85,7 @@ pub enum Damage {
     Corrupt,
 }
 
-/// A message in flight that is about the log or about an election.
+/// A message between two servers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Transit {
     /// The [`MessageView::id`](crate::MessageView::id).
@@ -100,13 +100,15 @@ pub struct Transit {
     pub arrives_ns: Option<u64>,
     /// What it carries.
     pub cargo: Cargo,
+    /// What the first of its entries holds.
+    pub content: Option<Content>,
 }
 
 /// What a message carries.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Cargo {
-    /// The entries from one position to another, and the content of the first.
-    Entries(u64, u64, Content),
+    /// The entries from one position to another.
+    Entries(u64, u64),
     /// The state up to a position, and its size in bytes.
     Snapshot(u64, u64),
     /// The order to drop the entries after a position.
@@ -127,6 +129,40 @@ pub enum Cargo {
         /// Whether the candidate gets the vote.
         is_granted: bool,
     },
+    /// A ZooKeeper server's vote for this server.
+    Ballot(Node),
+    /// A client's request, on its way to the leader.
+    Forwarded,
+    /// A heartbeat, or its response.
+    Heartbeat,
+    /// Nothing for the protocol: it opens, checks or ends a connection.
+    Connection,
+    /// Something else, under its upstream name.
+    Other(String),
+}
+
+impl Cargo {
+    /// Returns the name of the moment at which it arrives.
+    pub fn name(&self) -> StageName {
+        match self {
+            Cargo::Entries(..) => StageName::Append,
+            Cargo::Snapshot(..) => StageName::Snapshot,
+            Cargo::Commit(_) => StageName::CommitNotice,
+            Cargo::Accepted(_) => StageName::Acknowledgment,
+            Cargo::Rejected(_) => StageName::Rejection,
+            Cargo::Campaign { .. } => StageName::VoteRequest,
+            Cargo::Vote { .. } | Cargo::Ballot(_) => StageName::Vote,
+            Cargo::Heartbeat => StageName::Heartbeat,
+            Cargo::Truncate(_) | Cargo::Forwarded | Cargo::Connection | Cargo::Other(_) => {
+                StageName::Message
+            }
+        }
+    }
+
+    /// Whether an idle cluster sends it.
+    pub fn is_routine(&self) -> bool {
+        matches!(self, Cargo::Heartbeat | Cargo::Connection)
+    }
 }
 
 impl LogView {

@@ -23,7 +23,9 @@ macro_rules! stage_names {
 }
 
 stage_names! {
+    Acknowledgment: text!("stage" => "Acknowledgment"),
     AlreadyThere: text!("stage" => "Already there"),
+    Append: text!("stage" => "Append"),
     AppendRefused: text!("stage" => "Append refused"),
     Appended: text!("stage" => "Appended"),
     Applied: text!("stage" => "Applied"),
@@ -40,6 +42,7 @@ stage_names! {
     Command: text!("stage" => "Command"),
     CommitEnded: text!("stage" => "Commit ended"),
     CommitLost: text!("stage" => "Commit lost"),
+    CommitNotice: text!("stage" => "Commit notice"),
     Committed: text!("stage" => "Committed"),
     Connected: text!("stage" => "Connected"),
     Copied: text!("stage" => "Copied"),
@@ -61,6 +64,7 @@ stage_names! {
     FsyncOn: text!("stage" => "fsync on"),
     GroupCommit: text!("stage" => "Group commit"),
     Healed: text!("stage" => "Healed"),
+    Heartbeat: text!("stage" => "Heartbeat"),
     Ignored: text!("stage" => "Ignored"),
     InTheDatabase: text!("stage" => "In the database"),
     IndexCompacted: text!("stage" => "Index compacted"),
@@ -72,6 +76,7 @@ stage_names! {
     LogCompacted: text!("stage" => "Log compacted"),
     LogRolled: text!("stage" => "Log rolled"),
     MembersChanged: text!("stage" => "Members changed"),
+    Message: text!("stage" => "Message"),
     MetaSynced: text!("stage" => "Meta synced"),
     MetaWritten: text!("stage" => "Meta written"),
     NewEpoch: text!("stage" => "New epoch"),
@@ -98,6 +103,7 @@ stage_names! {
     Ready: text!("stage" => "Ready"),
     RebuildIndex: text!("stage" => "Rebuild index"),
     RecordedInTheWal: text!("stage" => "Recorded in the WAL"),
+    Rejection: text!("stage" => "Rejection"),
     Removed: text!("stage" => "Removed"),
     Repaired: text!("stage" => "Repaired"),
     ReplayLog: text!("stage" => "Replay log"),
@@ -111,6 +117,7 @@ stage_names! {
     Sent: text!("stage" => "Sent"),
     Skipped: text!("stage" => "Skipped"),
     SlowedDown: text!("stage" => "Slowed down"),
+    Snapshot: text!("stage" => "Snapshot"),
     SnapshotDeleted: text!("stage" => "Snapshot deleted"),
     SnapshotDue: text!("stage" => "Snapshot due"),
     SnapshotIgnored: text!("stage" => "Snapshot ignored"),
@@ -127,7 +134,9 @@ stage_names! {
     TransferDiscarded: text!("stage" => "Transfer discarded"),
     Unknown: text!("stage" => "Unknown"),
     Unwatched: text!("stage" => "Unwatched"),
+    Vote: text!("stage" => "Vote"),
     VoteRefused: text!("stage" => "Vote refused"),
+    VoteRequest: text!("stage" => "Vote request"),
     VoterAdded: text!("stage" => "Voter added"),
     Waiting: text!("stage" => "Waiting"),
     WatchEvent: text!("stage" => "Watch event"),
@@ -145,7 +154,7 @@ impl StageName {
     /// Returns its word in a scenario, such as `index-compacted`.
     pub fn word(self) -> String {
         let mut word = String::new();
-        for letter in TABLE[self as usize].1.chars() {
+        for letter in self.identifier().chars() {
             if letter.is_ascii_uppercase() && !word.is_empty() {
                 word.push('-');
             }
@@ -154,13 +163,17 @@ impl StageName {
         word
     }
 
+    pub(crate) fn identifier(self) -> &'static str {
+        TABLE[self as usize].1
+    }
+
     /// Lists all stages.
     pub fn all() -> impl Iterator<Item = StageName> {
         TABLE.iter().map(|(name, ..)| *name)
     }
 
     /// No run has the stage `Unknown`, so a fault that names another release's stage keeps its delay.
-    fn of_stored(stored: &str) -> StageName {
+    pub(crate) fn of_stored(stored: &str) -> StageName {
         let letters: String = stored.chars().filter(char::is_ascii_alphabetic).collect();
         let row = TABLE.iter().find(|(_, identifier, _)| identifier.eq_ignore_ascii_case(&letters));
         row.map_or(StageName::Unknown, |(name, ..)| *name)
@@ -181,7 +194,7 @@ impl fmt::Display for StageName {
 
 impl Serialize for StageName {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(TABLE[*self as usize].1)
+        serializer.serialize_str(self.identifier())
     }
 }
 

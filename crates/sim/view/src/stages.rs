@@ -167,6 +167,8 @@ pub struct ActionView {
     pub names: Vec<Phrase>,
     /// The last stage that was reached, and its position from 0.
     pub stage: Option<(usize, StageView)>,
+    /// The message that arrives at the displayed moment, in the views that show messages.
+    pub arrival: Option<Box<ArrivalView>>,
     /// Whether the action has played to its end.
     pub is_over: bool,
     /// Whether to offer a crash test of the action.
@@ -183,6 +185,25 @@ pub struct ActionView {
     pub past_read: Option<(std::ops::Range<u64>, Phrase)>,
     /// The servers that are not running, each with what would bring it back.
     pub remedies: Vec<(Node, Remedy)>,
+}
+
+impl ActionView {
+    /// Returns what the sentence is about: an arrival, or else the last stage.
+    pub fn told(&self) -> Option<&StageView> {
+        let effect = self.arrival.as_ref().and_then(|arrival| arrival.effect.as_ref());
+        effect.or(self.stage.as_ref().map(|(_, stage)| stage))
+    }
+}
+
+/// A message at its end.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ArrivalView {
+    /// The message.
+    pub card: crate::MessageCard,
+    /// The same, as the picture of the logs draws it.
+    pub transit: crate::Transit,
+    /// What its receiver does, and why. `None` if a stage of the same event says that.
+    pub effect: Option<StageView>,
 }
 
 /// A task that would change the user's data in a way that its button does not say.

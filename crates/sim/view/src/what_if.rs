@@ -23,8 +23,8 @@ pub enum StepChange {
 /// The stage of the previous step at which a step happens. Saved clusters and links store it with postcard.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Anchor {
-    /// The stage's name.
-    pub stage: crate::StageName,
+    /// The stage, or the message.
+    pub stage: crate::StepMoment,
     /// Whether it is among the finer stages of the opened database.
     pub is_in_database: bool,
     /// The time since the stage, unless the next stage comes earlier.

@@ -131,6 +131,10 @@ impl Queue {
         self.due.first_key_value().map(|(key, _)| key.at_ns)
     }
 
+    pub(crate) fn peek(&self) -> Option<&Due> {
+        self.due.first_key_value().map(|(_, due)| due)
+    }
+
     /// Removes the events that a power cut on one machine cancels.
     pub(crate) fn forget_machine(&mut self, machine: Node) {
         self.forget_process(machine);

@@ -250,7 +250,7 @@ impl Comparison {
         };
         let pickers = [
             self.picker(open, 0, &say!("side" => "Before")),
-            button("", "⇄", &Action::Swap).set("title", &swap).set("aria-label", swap),
+            button("", "↔", &Action::Swap).set("title", &swap).set("aria-label", swap),
             self.picker(open, 1, &say!("side" => "After")),
             file_button("choice", second, None),
         ];

@@ -127,6 +127,8 @@ pub struct Selection {
     pub over_time: Option<sim_view::Dashed>,
     /// Whether the user's actions have stages.
     pub has_stages: bool,
+    /// Whether *Next* and *Previous* also stop at messages.
+    pub stops_at_messages: bool,
     /// Whether the pictures must not show what comes after the displayed time.
     pub hides_future: bool,
     /// Whether a person plays, and no script. The speed is then *Auto* by default, and waits for a timer pass quickly.

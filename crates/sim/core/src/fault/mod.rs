@@ -70,6 +70,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+pub(crate) use self::select::links;
 pub use chaos::{Choice, PATIENCE_ELECTIONS};
 pub(crate) use crash_during::PointId;
 pub use deliver::Chosen;

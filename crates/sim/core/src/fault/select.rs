@@ -43,7 +43,7 @@ pub(super) fn optional_links(words: &mut Words, context: Context) -> Result<Link
     words.take().map_or(Ok(Links::All), |word| links(&word, context))
 }
 
-pub(super) fn links(word: &Word, context: Context) -> Result<Links, Problem> {
+pub(crate) fn links(word: &Word, context: Context) -> Result<Links, Problem> {
     let (name, two_way) = match word.text.split_once("<->") {
         Some(pair) => (Some(pair), true),
         None => (word.text.split_once("->"), false),

@@ -49,7 +49,7 @@ pub(super) fn is_command(comment: &str, context: Context) -> bool {
 fn is_remark(text: &str, context: Context) -> bool {
     let parsed = Words::split(text).and_then(|mut words| {
         Cue::parse(&mut words, context)?;
-        Remark::parse(&mut words)
+        Remark::parse(&mut words, Context { nodes: NODES_MAX, ..context })
     });
     matches!(parsed, Ok(Some(_)))
 }

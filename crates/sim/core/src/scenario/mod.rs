@@ -343,16 +343,17 @@ impl Reader {
             self.ended = true;
             return Ok(Statement::End(at_or_last_ns));
         }
+        // Cues cannot name an added machine, because they may be evaluated before it exists.
         let cue = Cue::parse(words, context)?;
-        if let Some(remark) = Remark::parse(words)? {
+        let with_added = Context { nodes: context.nodes.max(self.machines), ..context };
+        if let Some(remark) = Remark::parse(words, with_added)? {
             return self.say(at_or_last_ns, cue, remark, column);
         }
         if !cue.is_empty() {
             let expected = text!("expected" => "`note`, `ask` or `meanwhile`");
             return Err(words.expect(expected)?.problem(text!("a cue cannot precede"), expected));
         }
-        // Cues cannot name an added machine, because they may be evaluated before it exists.
-        let context = Context { nodes: context.nodes.max(self.machines), ..context };
+        let context = with_added;
         let action = verb::parse_action(words, context)?;
         self.machines = self.machines.max(action.machines_needed());
         match action {

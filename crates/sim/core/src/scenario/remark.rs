@@ -6,6 +6,7 @@
 //! - `meanwhile 'n2 asks for votes.'` is shown until the next note or question is due.
 //! - `try 'Crash n2.' 'Writes go on.'` follows a note, and offers a task in the workbench with its result.
 //! - `at written` follows a fault, and names the stage of the previous command at which it was made.
+//!   `at append n2->n1` names the arrival of a message, and a number after it says which one on that link.
 
 use std::fmt;
 
@@ -13,8 +14,11 @@ use phrase::{say, text};
 use serde::Serialize;
 
 use super::error::Problem;
-use super::word::{Words, quoted};
-use crate::view::{NoteText, StageName, TryView};
+use super::node::Context;
+use super::word::{Word, Words, quoted};
+use crate::fault::links;
+use crate::rule::Links;
+use crate::view::{NoteText, StageName, StepMessage, StepMoment, TryView};
 
 const ANSWERS_MAX: usize = NoteText::ANSWERS_MAX;
 /// The prefix of the final argument, which gives the correct answer.
@@ -34,7 +38,7 @@ pub enum Remark {
     /// A task that the preceding note offers.
     Try(TryView),
     /// The stage at which the preceding fault was made. An edit of the run keeps the fault at that stage.
-    Stage(StageName),
+    Stage(StepMoment),
 }
 
 /// A multiple-choice question that asks the user for a prediction.
@@ -76,7 +80,7 @@ impl Remark {
     }
 
     /// Parses a remark if the next word starts one.
-    pub(super) fn parse(words: &mut Words) -> Result<Option<Remark>, Problem> {
+    pub(super) fn parse(words: &mut Words, context: Context) -> Result<Option<Remark>, Problem> {
         if words.take_if("note") {
             return sentence(words).map(|text| Some(Remark::Note(text)));
         }
@@ -92,8 +96,8 @@ impl Remark {
             return sentence(words).map(|result| Some(Remark::Try(TryView { task, result })));
         }
         if words.take_if("at") {
-            let stage = stage(words)?;
-            return words.finish().map(|()| Some(Remark::Stage(stage)));
+            let moment = StepMoment { name: stage(words)?, message: message(words, context)? };
+            return words.finish().map(|()| Some(Remark::Stage(moment)));
         }
         if !words.take_if("ask") {
             return Ok(None);
@@ -120,6 +124,18 @@ pub(super) fn stage(words: &mut Words) -> Result<StageName, Problem> {
         word.problem(text!("unknown stage"), expected)
             .suggest(&word.text, known.iter().map(String::as_str))
     })
+}
+
+/// Parses the link and the number of a message, if words are left.
+fn message(words: &mut Words, context: Context) -> Result<Option<StepMessage>, Problem> {
+    let Some(word) = words.take() else { return Ok(None) };
+    let Links::From(from, to) = links(&word, context)? else {
+        return Err(word
+            .problem(text!("not a one-way link:"), text!("expected" => "two servers: `n1->n2`")));
+    };
+    let number = |word: Word| word.number_in(1, u32::MAX.into(), text!("the number of a message"));
+    let nth = words.take().map_or(Ok(1), number)?;
+    Ok(Some(StepMessage { from, to, nth: nth.try_into().expect("it is in range") }))
 }
 
 impl Question {
@@ -159,7 +175,7 @@ impl fmt::Display for Remark {
             Remark::Try(TryView { task, result }) => {
                 write!(f, "try {} {}", quoted(task), quoted(result))
             }
-            Remark::Stage(stage) => write!(f, "at {}", stage.word()),
+            Remark::Stage(stage) => write!(f, "at {}", stage.words()),
             Remark::Ask(Question { text, answers, right }) => {
                 write!(f, "ask {}", quoted(text))?;
                 answers.iter().try_for_each(|answer| write!(f, " {}", quoted(answer)))?;

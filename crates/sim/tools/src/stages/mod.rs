@@ -8,6 +8,7 @@
 //! A sentence says only what a server has reported, or what a disk holds. If it claims something about the data, it
 //! carries a [`Claim`](sim::view::Claim), which `sim/world/tests/it/claims` checks by an experiment.
 
+mod arrival;
 mod autopurge;
 mod consequences;
 mod durability;
@@ -16,6 +17,7 @@ mod expectation;
 mod faults;
 mod last_write;
 mod load;
+mod messages;
 mod narrator;
 mod observer;
 mod request;
@@ -34,8 +36,10 @@ use self::observer::Observer;
 use crate::tasks::Step;
 use crate::timeline::COPY_GROWTH_BYTES_MAX;
 
+pub use self::arrival::{Arrival, describe_next};
 pub use self::faults::remedies;
 pub(crate) use self::faults::slowed;
+pub use self::messages::{describe_shown, last_arrival, next_arrival};
 pub(crate) use self::response::{list_words, response_words};
 
 /// How far the copy runs after the last step. It blocks its caller meanwhile.

@@ -7,12 +7,13 @@ use disk::Disk;
 use phrase::Phrase;
 use sim::activity::PowerCut;
 use sim::base::Node;
-use sim::engine::{Command, Server, ServerEvent, Settings};
+use sim::engine::{Command, Message, Server, ServerEvent, Settings};
 use sim::machine::{Machine, Started};
 use sim::trace::TraceEvent;
 use sim::view::{Call, LoggedWrite, StageView, TrailKind};
 use sim::world::World;
 
+use super::arrival::Receipt;
 use super::durability::Recovered;
 use super::last_write::Statement;
 use super::write::Write;
@@ -82,6 +83,14 @@ pub(crate) trait Narrator: Sync {
 
     /// Describes an event of a server, if it can be a stage.
     fn event(&self, event: &ServerEvent, world: &World, node: Node) -> Option<(Topic, StageView)>;
+
+    /// Says what a running server has just done with a message, if there is more to say than that it has arrived.
+    fn receipt(&self, receipt: &Receipt<'_>) -> Option<StageView>;
+
+    /// Whether a message without entries tests where its receiver's log matches the leader's.
+    fn is_probe(&self, _world: &World, _from: Node, _message: &Message) -> bool {
+        false
+    }
 
     /// Describes the start of a new log file.
     fn new_log_file(&self, event: &ServerEvent, world: &World, node: Node) -> Option<StageView>;

@@ -1,12 +1,12 @@
 //! The stage of the previous step at which each fault was made, and its `at` line in a scenario.
 //!
-//! A stage is noted when the user makes the fault. An edit moves it into the step's template, which keeps it while the
+//! The arrival of a message counts as a stage. A stage is noted when the user makes the fault. An edit moves it into the step's template, which keeps it while the
 //! stage is gone. Releases up to 0.10 noted only that the user had made the fault, so its first edit looks up the name.
 
 use ordered::{Map, Set};
 use serde::{Deserialize, Serialize};
 use sim::scenario::{Line, Remark, Scenario, Statement};
-use sim::view::{Anchor, StageName};
+use sim::view::{Anchor, StepMoment};
 
 use super::notes::key_after;
 use super::{Commentary, Group, StepKey, Steps, is_fault};
@@ -14,7 +14,7 @@ use super::{Commentary, Group, StepKey, Steps, is_fault};
 /// The stages of the faults that have no template. Saved clusters and links store them with postcard.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FaultStages {
-    pub(super) made_at: Map<StepKey, StageName>,
+    pub(super) made_at: Map<StepKey, StepMoment>,
     /// From a link: the stages that return when a step is put back.
     pub(super) gone: Map<StepKey, Anchor>,
     /// The times of the steps that the user has made in an earlier release.
@@ -54,7 +54,7 @@ impl FaultStages {
 
 impl Commentary {
     /// Notes the stage that the user saw when a step was made, if that step is a fault.
-    pub fn note_stage(&mut self, steps: &Steps, index: usize, stage: StageName) {
+    pub fn note_stage(&mut self, steps: &Steps, index: usize, stage: StepMoment) {
         let fault = steps.get(index).filter(|step| is_fault(steps.line(step.lines.start).1));
         if let Some(key) = fault.and_then(|_| steps.key(index)) {
             self.stages.made_at.insert(key, stage);
@@ -72,7 +72,7 @@ impl Commentary {
             let mut stage = None;
             if let Statement::At(at_ns, _) = line.statement {
                 let key = *above.insert(key_after(above, at_ns));
-                let say = |stage: &StageName| {
+                let say = |stage: &StepMoment| {
                     Statement::Say(at_ns, Box::default(), Remark::Stage(*stage))
                 };
                 stage = stages.get(&key).map(say);

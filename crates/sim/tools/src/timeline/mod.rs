@@ -394,6 +394,11 @@ impl Timeline {
         world
     }
 
+    /// Returns the last checkpoint before an event, or else the first.
+    pub(crate) fn checkpoint_before(&self, event: u64) -> &World {
+        self.branch().history.last(|world| world.event() < event)
+    }
+
     fn begin_branch(&mut self, world: World) {
         let began = self.earlier.take().map(|earlier| earlier.event());
         let mut history = self.branch().history.clone();

@@ -15,6 +15,7 @@ use sim::view::{
 use sim::world::World;
 
 use super::annotations::{palette, reply};
+use super::logs::cargo;
 use super::messages::{class_of, client_message};
 
 /// The most messages in a diagram.
@@ -81,6 +82,21 @@ pub(super) fn flights(world: &World) -> Vec<MessageCard> {
     shown.map(|(id, flight)| peer_card(flight_hop(id, flight), &flight.message)).collect()
 }
 
+/// Puts a message into words that has just arrived, or has been lost at its end.
+pub(crate) fn arrived_card(
+    world: &World,
+    id: u64,
+    flight: &Flight,
+    lost: Option<LossReason>,
+) -> MessageCard {
+    let hop = Hop {
+        fate: lost.map_or(Fate::Arrives, fate),
+        cargo: Some(cargo(world, &flight.message)),
+        ..flight_hop(id, flight)
+    };
+    peer_card(hop, &flight.message)
+}
+
 fn flight_hop(id: u64, flight: &Flight) -> Hop {
     peer_hop(id, (flight.from, flight.to), &flight.message, flight.sent_ns, flight.arrives_ns)
 }
@@ -141,6 +157,8 @@ fn peer_hop(
         ends_ns,
         fate,
         tag: None,
+        cargo: None,
+        is_reply: message.is_response(),
     }
 }
 
@@ -271,7 +289,13 @@ impl<'a> Hops<'a> {
     fn shown(self) -> Vec<Hop> {
         // For each leader and follower: the last acknowledged entry, and the last entry sent that is not routine.
         let mut links: BTreeMap<(Node, Node), (u64, u64)> = BTreeMap::new();
-        let show = |(mut hop, payload): (Hop, Payload<'_>)| {
+        let loaded = |hop: Hop, payload: Payload<'_>| match payload {
+            Payload::Peer(message) if !hop.is_faint => {
+                Hop { cargo: Some(cargo(self.world, message)), ..hop }
+            }
+            Payload::Peer(_) | Payload::Request(_) | Payload::Reply(_) => hop,
+        };
+        let mut show = |(mut hop, payload): (Hop, Payload<'_>)| {
             let (Payload::Peer(message), Party::Server(from), Party::Server(to)) =
                 (payload, hop.from, hop.to)
             else {
@@ -291,7 +315,10 @@ impl<'a> Hops<'a> {
             let is_handshake = hop.is_faint && message.kind() == MessageKind::Other;
             (message.kind() != MessageKind::HeartbeatResponse && !is_handshake).then_some(hop)
         };
-        self.all.into_iter().filter_map(show).collect()
+        self.all
+            .into_iter()
+            .filter_map(|(hop, payload)| Some(loaded(show((hop, payload))?, payload)))
+            .collect()
     }
 }
 
@@ -303,5 +330,17 @@ fn client_hop(request: u64, is_reply: bool, (from, to): (Party, Party), at_ns: u
         (MessageClass::Request, Fate::LostAtReceiver)
     };
     let id = client_message(request, is_reply);
-    Hop { id, from, to, class, is_faint: false, sent_ns: at_ns, ends_ns: at_ns, fate, tag: None }
+    Hop {
+        id,
+        from,
+        to,
+        class,
+        is_faint: false,
+        sent_ns: at_ns,
+        ends_ns: at_ns,
+        fate,
+        tag: None,
+        cargo: None,
+        is_reply,
+    }
 }

@@ -4,6 +4,7 @@ use ordered::{Map, Set};
 use sim::base::Node;
 use sim::engine::Message;
 use sim::machine::Machine;
+use sim::network::Flight;
 use sim::view::{Cargo, Content, Damage, Entries, LogView, TileState, Transit};
 use sim::world::World;
 
@@ -32,7 +33,11 @@ pub(super) struct Reader {
     pub(super) in_memory: fn(&Machine, u64) -> Option<Content>,
     /// Reads an entry in the files that `read` has listed.
     pub(super) on_disk: fn(&Caches, &Machine, u64) -> Option<Content>,
-    pub(super) cargo: fn(&Message) -> Option<Cargo>,
+    pub(super) cargo: fn(&Message) -> Cargo,
+    /// Whether a message tells its receiver only what that server knows now.
+    pub(super) repeats: fn(&World, &Flight) -> bool,
+    /// Reads the first entry in a message.
+    pub(super) in_message: fn(&Message) -> Option<Content>,
 }
 
 /// Describes all logs. They also have the content of the `selected` entry.
@@ -136,10 +141,33 @@ fn contents(
     contents
 }
 
+/// Says what a message carries.
+pub(crate) fn cargo(world: &World, message: &Message) -> Cargo {
+    (Views::of(world.spec()).logs.cargo)(message)
+}
+
+/// Whether a message only keeps the cluster alive, as far as its receiver's state tells before it arrives.
+pub(crate) fn is_routine(world: &World, flight: &Flight) -> bool {
+    cargo(world, &flight.message).is_routine()
+        || (Views::of(world.spec()).logs.repeats)(world, flight)
+}
+
+pub(crate) fn transit(world: &World, id: u64, flight: &Flight) -> Transit {
+    Transit {
+        id,
+        from: flight.from,
+        to: flight.to,
+        sent_ns: flight.sent_ns,
+        arrives_ns: (!flight.is_held()).then_some(flight.arrives_ns),
+        cargo: cargo(world, &flight.message),
+        content: (Views::of(world.spec()).logs.in_message)(&flight.message),
+    }
+}
+
 /// Returns one message for each link: the next to arrive of those that change a log, or else of the others.
 pub(super) fn transits(world: &World) -> Vec<Transit> {
-    let reader = &Views::of(world.spec()).logs;
-    let is_news = |cargo: &Cargo| matches!(cargo, Cargo::Commit(_) | Cargo::Accepted(_));
+    let is_news =
+        |cargo: &Cargo| matches!(cargo, Cargo::Commit(_) | Cargo::Accepted(_) | Cargo::Other(_));
     let mut links: Map<(Node, Node), Transit> = Map::new();
     for (id, flight) in world.network().flights() {
         let link = (flight.from, flight.to);
@@ -150,12 +178,11 @@ pub(super) fn transits(world: &World) -> Vec<Transit> {
         if !has_room || is_stranded {
             continue;
         }
-        let cargo = (reader.cargo)(&flight.message);
-        if let Some(cargo) = cargo.filter(|cargo| known.is_none() || !is_news(cargo)) {
-            let arrives_ns = (!flight.is_held()).then_some(flight.arrives_ns);
-            let sent_ns = flight.sent_ns;
-            let transit = Transit { id, from: link.0, to: link.1, sent_ns, arrives_ns, cargo };
-            links.insert(link, transit);
+        let cargo = cargo(world, &flight.message);
+        // Each ZooKeeper server sends its vote to all others, and its row has that vote.
+        let is_drawn = !is_routine(world, flight) && !matches!(cargo, Cargo::Ballot(_));
+        if is_drawn && (known.is_none() || !is_news(&cargo)) {
+            links.insert(link, transit(world, id, flight));
         }
     }
     links.values().cloned().collect()

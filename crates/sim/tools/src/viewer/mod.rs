@@ -36,7 +36,9 @@ use self::clients::clients;
 use self::engine::{Caches, Views};
 use self::messages::{losses, messages};
 
+pub(crate) use self::diagram::arrived_card;
 pub use self::diagram::{card, diagram};
+pub(crate) use self::logs::{cargo, is_routine, transit};
 pub use self::messages::describe_message;
 pub use self::server::{archive, contents};
 pub(crate) use self::storage::{has_torn, key_of_revision, power_cut, storage_of};

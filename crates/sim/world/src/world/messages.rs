@@ -39,6 +39,12 @@ impl World {
         }
     }
 
+    /// Returns the message whose arrival is the next event, with its number.
+    pub fn next_arrival(&self) -> Option<(u64, &Flight)> {
+        let Due::Arrival { flight } = self.queue.peek()? else { return None };
+        Some((*flight, self.network.flight(*flight)?))
+    }
+
     pub(super) fn arrive(&mut self, flight: u64) {
         // A command may have held, delivered or dropped the message in the meantime.
         let Some(arrived) = self.network.arrive(self.now_ns, flight) else { return };

@@ -378,6 +378,12 @@ impl World {
 
     /// Replays the next event as it happened in `later`, a later state of the same run.
     pub fn step_again(&mut self, later: &World) -> Option<u64> {
+        self.give_again(later);
+        self.step()
+    }
+
+    /// Performs the actions that `later` was given before the next event.
+    pub fn give_again(&mut self, later: &World) {
         while let Some(given) = later.given().get(self.given().len())
             && given.event == self.event
         {
@@ -386,7 +392,6 @@ impl World {
                 None => self.drop_future(),
             }
         }
-        self.step()
     }
 
     /// Whether the cluster is an ensemble, whose servers communicate over TCP connections.

@@ -131,6 +131,7 @@ fn an_old_zookeeper_leader_diverges_until_it_follows_the_next() {
 }
 
 #[test]
+#[expect(clippy::wildcard_enum_match_arm, reason = "the other messages are no part of it")]
 fn a_repair_sends_a_rejection_and_then_the_entries_from_the_conflict_on() {
     let mut world = world(include_str!("../../../../../www/scenarios/log-matching.scn"));
     let mut viewer = Viewer::new();
@@ -140,14 +141,7 @@ fn a_repair_sends_a_rejection_and_then_the_entries_from_the_conflict_on() {
         sent.extend(view.transits.into_iter().filter_map(|transit| match transit.cargo {
             Cargo::Rejected(index) if transit.from == Node(1) => Some(("rejected", index)),
             Cargo::Entries(first, ..) if transit.to == Node(1) => Some(("entries", first)),
-            Cargo::Entries(..)
-            | Cargo::Rejected(_)
-            | Cargo::Snapshot(..)
-            | Cargo::Truncate(_)
-            | Cargo::Commit(_)
-            | Cargo::Accepted(_)
-            | Cargo::Campaign { .. }
-            | Cargo::Vote { .. } => None,
+            _ => None,
         }));
     }
     sent.dedup();

@@ -199,7 +199,7 @@ fn two_backups_are_compared_in_the_order_of_their_revisions() {
     assert_eq!(user.texts("plus"), ["generation: 2", "resourceVersion: \"429\"", "replicas: 5"]);
     let Reply::Copy { text, .. } = user.press("Copy “before”") else { panic!("no copy") };
     assert!(text.contains("replicas: 3"), "{text}");
-    user.press("⇄");
+    user.press("↔");
     user.sees("Since tuesday.db.gz, 5 objects were added and 4 changed.");
     user.compare("tuesday.db.gz");
     user.sees("No object has changed");

@@ -241,7 +241,7 @@ fn checksums(subject: &Subject<'_>, flip: &Flip) -> Vec<Element> {
         cell("", Phrase::new()),
         with(found),
         sum(computed),
-        cell("broken", say!("✕ differs")),
+        cell("broken", say!("✗ differs")),
         with(written),
         sum(record.crc),
         cell("agreed", say!("✓ matches")),

@@ -36,7 +36,7 @@ pub(super) fn figure(
         boxes.push(match subject {
             Some(subject) if at == centre => highlighted(subject, row),
             _ if findings.damage.iter().any(|damage| damage.record == Some(at)) => {
-                group("tile bad", vec![cell("", "✕".into())])
+                group("tile bad", vec![cell("", "✗".into())])
             }
             _ if !is_entry(directory, row) => cell("slim", Phrase::new()),
             _ => {

@@ -1,6 +1,7 @@
 //! The UI state, as plain data that is tested without a browser.
 
 pub(crate) mod address;
+pub(crate) mod arrow_labels;
 pub(crate) mod card;
 pub(crate) mod cluster;
 pub(crate) mod completion;
@@ -42,6 +43,7 @@ pub(crate) mod speed;
 pub(crate) mod storage;
 pub(crate) mod story;
 pub(crate) mod strip;
+pub(crate) mod text_width;
 pub(crate) mod time_scale;
 pub(crate) mod unsaved;
 pub(crate) mod view_model;

@@ -437,6 +437,7 @@ impl Page {
             query,
             over_time: self.shows_over_time().then_some(self.over_time.dashed),
             has_stages,
+            stops_at_messages: self.navigation.layout == Layout::Workbench,
             hides_future: self.navigation.layout == Layout::Story,
             is_by_hand: has_stages && !self.navigation.is_scripted,
         }

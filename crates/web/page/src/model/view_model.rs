@@ -299,9 +299,9 @@ pub(crate) enum Part {
     Booting,
     /// ○ with a dashed outline: never started.
     New,
-    /// ✖, powered off.
+    /// ✗, powered off.
     Down,
-    /// ✖, exited with an error.
+    /// ✗, exited with an error.
     Failed,
 }
 

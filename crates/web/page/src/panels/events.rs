@@ -101,7 +101,7 @@ pub(super) fn line(actions: &Actions, line: &LogLine) -> Html {
         Tone::Plain => ("plain", "·"),
         Tone::Agreed => ("agreed", "◆"),
         Tone::Undecided => ("undecided", "△"),
-        Tone::Broken => ("broken", "✖"),
+        Tone::Broken => ("broken", "✗"),
     };
     let go = {
         let (actions, event) = (actions.clone(), line.event);

@@ -8,25 +8,28 @@ use std::rc::Rc;
 
 use ordered::Map;
 use sim_view::{
-    DiagramView, Fate, Hop, Label, MessageCard, MessageClass, Node, NodeView, Palette, Party,
-    Reply, Role, Tag,
+    Cargo, DiagramView, Fate, Hop, Label, MessageCard, MessageClass, Node, NodeView, Palette,
+    Party, Reply, Role, Tag,
 };
 use web_protocol::Command;
 use web_sys::Element;
 use yew::prelude::*;
 
 use crate::actions::{Actions, use_actions, use_engine};
+use crate::model::arrow_labels::{ArrowLabel, LABEL_SIZE, place_labels};
 use crate::model::diagram::{Arrow, Chart, Point, nearest};
+use crate::model::engine::Consensus;
 use crate::model::layout::Layout;
 use crate::model::page::{Page, PageEvent};
 use crate::model::requests::{Request, order, requests};
+use crate::model::text_width::ems;
 use crate::model::view_model::Part;
 use crate::words::{self, EngineText, quantity};
 
 use super::glyph::role_inline;
 use super::size::use_size;
 use super::text::ToHtml as _;
-use super::tile::{color_of, command, ems, halves, pill, short_value, tint};
+use super::tile::{color_of, command, halves, pill, short_value, tint};
 
 /// The most requests that get a bar.
 const REQUESTS_MAX: usize = 12;
@@ -37,8 +40,12 @@ pub(crate) struct Props {
     nodes: Rc<Vec<NodeView>>,
     palette: Palette,
     card: Option<Rc<MessageCard>>,
+    /// The message that arrives at the displayed moment.
+    arrived: Option<u64>,
     now_ns: u64,
     is_playing: bool,
+    /// Whether no load runs.
+    is_calm: bool,
     /// Whether a click goes to a message's moment. A story stays at its step.
     can_seek: bool,
     /// Whether a story's step asks for the order of the requests.
@@ -54,8 +61,10 @@ impl Props {
             nodes: scene.nodes.clone(),
             palette: scene.annotations.palette.clone(),
             card: page.picked_card().cloned(),
+            arrived: scene.action.arrival.as_ref().map(|arrival| arrival.card.hop.id),
             now_ns: scene.now_ns,
             is_playing: scene.playback.playing,
+            is_calm: !scene.clients.has_load,
             can_seek: page.navigation.layout == Layout::Workbench,
             is_numbered: page
                 .narration()
@@ -131,8 +140,16 @@ pub(crate) fn Messages(props: &Props) -> Html {
     // While the diagram moves, only the part in view is drawn.
     let within = if props.is_playing { now - width..now + width } else { 0..i32::MAX };
     let arrows = chart.arrows(within, props.picked());
-    let (picked, others): (Vec<_>, Vec<_>) =
-        arrows.iter().partition(|arrow| Some(arrow.hop.id) == props.picked());
+    let is_marked =
+        |arrow: &&Arrow<'_>| [props.picked(), props.arrived].contains(&Some(arrow.hop.id));
+    let (picked, others): (Vec<_>, Vec<_>) = arrows.iter().partition(is_marked);
+    // Under a load, labels would only flash past.
+    let labeled = picked
+        .iter()
+        .chain(others.iter().rev())
+        .copied()
+        .filter(|_| !props.is_playing || props.is_calm);
+    let labels = labels(labeled, engine.facts.consensus != Consensus::Raft);
 
     let (clicked, clicker) = (props.clone(), actions.clone());
     let onclick = Callback::from(move |event: MouseEvent| {
@@ -186,6 +203,7 @@ pub(crate) fn Messages(props: &Props) -> Html {
                             <path class="now" d={format!("M{now} 0V{}", chart.height())} />
                         }
                         { hops(&picked, true) }
+                        <g>{ for labels.iter().map(|label| draw_label(label, now)) }</g>
                     </svg>
                 </div>
             </div>
@@ -319,6 +337,33 @@ fn background(chart: &Chart<'_>) -> Html {
     }
 }
 
+fn labels<'a>(
+    arrows: impl Iterator<Item = &'a Arrow<'a>>,
+    has_epochs: bool,
+) -> Vec<ArrowLabel<'a>> {
+    let text = |arrow: &'a Arrow<'a>| {
+        let text = words::logs::cargo(arrow.hop.cargo.as_ref()?, has_epochs);
+        Some((arrow, ems(&text) * LABEL_SIZE, text))
+    };
+    place_labels(arrows.filter_map(text))
+}
+
+fn draw_label(label: &ArrowLabel<'_>, now: i32) -> Html {
+    let is_refusal =
+        matches!(label.hop.cargo, Some(Cargo::Rejected(_) | Cargo::Vote { is_granted: false }));
+    let class = classes!(
+        "cargo",
+        color(label.hop.class),
+        is_refusal.then_some("refusal"),
+        (label.begins > now).then_some("ahead")
+    );
+    html! {
+        <text {class} x={format!("{:.0}", label.area.middle.x)} y={format!("{:.0}", label.area.middle.y)}>
+            { &label.text }
+        </text>
+    }
+}
+
 fn hops(arrows: &[&Arrow<'_>], is_picked: bool) -> Html {
     let mut lines: Map<String, String> = Map::new();
     for &&Arrow { hop, from, to, is_over } in arrows {
@@ -332,9 +377,11 @@ fn hops(arrows: &[&Arrow<'_>], is_picked: bool) -> Html {
         let shape = lines.get_or_default(if is_faint {
             "faint".to_owned()
         } else {
-            format!("hop {class}")
+            format!("hop {class}{}", if hop.is_reply { " reply" } else { "" })
         });
         shape.push_str(&line);
+        // The dashes of a reply would break up its head.
+        let shape = lines.get_or_default(format!("hop {class}"));
         match (is_faint, is_over, is_lost) {
             (true, ..) => {}
             (_, true, true) => lines.get_or_default("lost".to_owned()).push_str(&cross(to, 4)),

@@ -164,18 +164,3 @@ pub(crate) fn outcome(outcome: Option<Outcome>) -> Html {
     };
     html! { <span {class}>{ words::client_outcome(outcome).html() }</span> }
 }
-
-/// Estimates the width of a text in ems. Measuring would force a layout in every frame.
-pub(crate) fn ems(text: &str) -> f64 {
-    let width = |character| match character {
-        ' ' | '\u{202f}' | 'i' | 'l' | 't' | 'r' | 'f' | '.' | ',' => 0.36,
-        '\u{2e80}'.. => 1.0,
-        _ => 0.63,
-    };
-    text.chars().map(width).sum()
-}
-
-/// Estimates the width of a text in a monospace font, in ems.
-pub(crate) fn code_ems(text: &str) -> f64 {
-    text.chars().map(|character| if character >= '\u{2e80}' { 1.0 } else { 0.61 }).sum()
-}

@@ -78,7 +78,7 @@ fn Controls(&Props { playing, speed, possible, has_undo }: &Props) -> Html {
         let choose = actions.sending(Command::FixedSpeed(rung));
         item(if Some(rung) == speed { "chosen" } else { "" }, rung.to_string(), Some(choose))
     };
-    let jumps = [Action::MarkBefore, Action::MarkAfter, Action::Newest]
+    let jumps = [Action::Back, Action::Step, Action::MarkBefore, Action::MarkAfter, Action::Newest]
         .map(|one| action_item(&actions, possible, one));
     let auto = item(
         if speed.is_none() { "chosen" } else { "" },
@@ -103,10 +103,6 @@ fn Controls(&Props { playing, speed, possible, has_undo }: &Props) -> Html {
             { play }
             if has_undo {
                 { button(Action::Undo, "undo", words::play::UNDO) }
-            }
-            if !playing {
-                { button(Action::Back, "stepper", words::BACK) }
-                { button(Action::Step, "stepper", words::STEP) }
             }
             { menu("speed-menu", "plain speed", None, dropping(label), items.collect()) }
         </>

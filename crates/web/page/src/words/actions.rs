@@ -4,8 +4,8 @@ use phrase::{Phrase, Text, say, text};
 
 pub(crate) const PLAY: Text = text!("Play");
 pub(crate) const PAUSE: Text = text!("Pause");
-pub(crate) const BACK: Text = text!("‹ Event");
-pub(crate) const STEP: Text = text!("Event ›");
+pub(crate) const BACK: Text = text!("Previous event");
+pub(crate) const STEP: Text = text!("Next event");
 pub(crate) const MARK_BEFORE: Text = text!("Previous marker");
 pub(crate) const MARK_AFTER: Text = text!("Next marker");
 pub(crate) const NEWEST: Text = text!("Back to now");

@@ -55,7 +55,7 @@ pub(crate) struct EngineText {
 
 const REQUEST: (&str, bool, char, Text) = ("client", false, 'Q', text!("a client's request"));
 const REPLY: (&str, bool, char, Text) = ("client", true, 'R', text!("reply"));
-const LOST: (&str, bool, char, Text) = ("lost", false, '✕', text!("lost message"));
+const LOST: (&str, bool, char, Text) = ("lost", false, '✗', text!("lost message"));
 
 /// Welcome's writes, in turn. Their values differ, so that a write without a quorum visibly changes nothing.
 pub(crate) const GREETINGS: [&str; 4] =

@@ -13,7 +13,7 @@ use crate::model::view_model::Part;
 
 pub(crate) const MEMORY: Text = text!("strip" => "memory");
 pub(crate) const DISK: Text = text!("strip" => "disk");
-pub(crate) const NEXT: Text = text!("the leader's next index" => "▸ next");
+pub(crate) const NEXT: Text = text!("the leader's next index" => "▶ next");
 pub(crate) const NOT_SYNCED: Text = text!("not synced");
 pub(crate) const OVER_QUOTA: Text = text!("over quota");
 
@@ -72,7 +72,7 @@ pub(crate) fn damaged(damage: Damage) -> Vec<String> {
         Damage::Torn => said!("log tile" => "torn"),
         Damage::Corrupt => said!("log tile" => "damaged"),
     };
-    vec![word, "✕".to_owned()]
+    vec![word, "✗".to_owned()]
 }
 
 pub(crate) fn committed() -> Vec<String> {
@@ -141,20 +141,26 @@ pub(crate) fn size(size: &str, has_epochs: bool) -> String {
 }
 
 /// Labels a message that carries no entries.
-pub(crate) fn cargo(cargo: &Cargo, has_epochs: bool) -> Option<String> {
-    Some(match *cargo {
-        Cargo::Entries(..) => return None,
+pub(crate) fn cargo(cargo: &Cargo, has_epochs: bool) -> String {
+    match *cargo {
+        Cargo::Entries(first, last) if first == last => position(first, has_epochs),
+        Cargo::Entries(first, last) => said!("entries {first}–{last}"),
         Cargo::Snapshot(_, bytes) if has_epochs => said!("tree, {}", quantity::size(bytes)),
         Cargo::Snapshot(_, bytes) => said!("database, {}", quantity::size(bytes)),
         Cargo::Truncate(_) => said!("message" => "truncate"),
         Cargo::Commit(_) => said!("message" => "commit"),
-        Cargo::Accepted(_) => said!("message" => "stored"),
+        Cargo::Accepted(_) => said!("message" => "ack"),
         Cargo::Rejected(_) => said!("message" => "rejected"),
         Cargo::Campaign { is_pre_vote: true } => said!("pre-vote?"),
         Cargo::Campaign { is_pre_vote: false } => said!("vote?"),
         Cargo::Vote { is_granted: true } => said!("vote" => "yes"),
         Cargo::Vote { is_granted: false } => said!("vote" => "no"),
-    })
+        Cargo::Ballot(node) => said!("vote" => "for {node}"),
+        Cargo::Forwarded => said!("message" => "request"),
+        Cargo::Heartbeat => said!("message" => "heartbeat"),
+        Cargo::Connection => said!("message" => "connection"),
+        Cargo::Other(ref name) => name.clone(),
+    }
 }
 
 /// Describes a row for a screen reader. Entries are counted from the one after `uncounted`.

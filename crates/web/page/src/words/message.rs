@@ -17,10 +17,11 @@ pub(crate) const DIAGRAM: Text =
     text!("Messages over time. The arrow keys select a message, and Enter goes to its moment.");
 pub(crate) const NOT_SET: Text = text!("value" => "not set");
 /// The kinds of arrows, each with its class in the style sheet.
-pub(crate) const ARROW_KINDS: [(&str, Text); 3] = [
+pub(crate) const ARROW_KINDS: [(&str, Text); 4] = [
     ("m-vote", text!("arrows" => "votes")),
     ("m-append", text!("arrows" => "entries")),
     ("m-beat", text!("arrows" => "heartbeats")),
+    ("m-beat reply", text!("arrows" => "replies")),
 ];
 
 /// Names a client or a server.
@@ -101,7 +102,7 @@ pub(crate) fn zxid_note(zxid: u64) -> [String; 2] {
 }
 
 pub(crate) fn appends_lost() -> String {
-    said!("✕ appends are lost")
+    said!("✗ appends are lost")
 }
 
 pub(crate) fn link(one: Node, other: Node) -> String {

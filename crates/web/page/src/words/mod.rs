@@ -232,10 +232,10 @@ pub(crate) fn mark(kind: MarkKind) -> &'static str {
     match kind {
         MarkKind::Act => "●",
         MarkKind::Leader => "◆",
-        MarkKind::Crash => "✖",
+        MarkKind::Crash => "✗",
         MarkKind::Start => "○",
         MarkKind::Cut => "∤",
-        MarkKind::Compaction => "▾",
+        MarkKind::Compaction => "▼",
         MarkKind::Snapshot => "■",
         MarkKind::Violation => "▲",
         MarkKind::Purge => "□",

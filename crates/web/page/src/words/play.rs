@@ -8,7 +8,7 @@ use sim_view::{Node, StageName};
 use crate::model::engine::Consensus;
 use crate::model::situation::Situation;
 
-pub(crate) const UNDO: Text = text!("↶ Undo");
+pub(crate) const UNDO: Text = text!("↺ Undo");
 pub(crate) const UNDO_HELP: Text = text!("undo the last action; it remains as a branch");
 pub(crate) const AUTO: Text = text!("Auto: stage by stage");
 pub(crate) const SPEED_AUTO: Text = text!("Speed: Auto");

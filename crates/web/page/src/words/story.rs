@@ -25,7 +25,7 @@ pub(crate) const PICTURE_KEY: [(&str, Text); 5] = [
     ("", text!("Each picture is a timeline with one line per server:")),
     ("agreed", text!("━ leader")),
     ("undecided", text!("━ candidate")),
-    ("broken", text!("✕ crash")),
+    ("broken", text!("✗ crash")),
     ("yours", text!("╌ client")),
 ];
 

@@ -101,7 +101,7 @@ impl Run {
         let original = self.unfinished_original();
         let ahead = self.list.lines_ahead(&self.player);
         let opened = self.list.opened();
-        let stage = self.list.stage_in_progress(&self.player);
+        let stage = self.moment_in_progress();
         let actions = self.world().action_count();
         let result = act(self);
         if self.world().action_count() != actions || !self.list.planned().is_empty() {

@@ -14,7 +14,7 @@ use web_protocol::{
     Answer, Frame, NodeState, Playback, ROWS_MAX, Refusal, RunKind, Selection, SessionState,
 };
 
-use super::Run;
+use super::{Run, messages};
 use crate::position::{Position as _, Time};
 use crate::reply::syntax;
 use crate::steps::{hold_back, hold_back_startup};
@@ -28,6 +28,7 @@ pub(super) struct Screen {
     pub(super) selection: Selection,
     /// A story's run without its injected bugs, while it is shown beside this one.
     pub(super) beside: Option<Box<Beside>>,
+    pub(super) found: messages::Found,
     viewer: Viewer,
 }
 
@@ -99,9 +100,13 @@ impl Run {
             view.sides = vec![own, beside.view(view.cluster.now_ns)];
         }
         view.over_time = self.over_time_view();
+        let arrival = self.arrival().map(Box::new);
+        if let Some((diagram, arrival)) = view.diagram.as_mut().zip(arrival.as_ref()) {
+            messages::show_in(diagram, &arrival.card.hop);
+        }
         let frame = Frame {
             playback: self.playback(stalled),
-            action: self.action_view(),
+            action: ActionView { arrival, ..self.action_view() },
             steps: self.has_list().then(|| self.steps_view()),
             heading: self.commentary().heading.clone(),
             notes: self.list.narration(&self.player, self.commentary()),
@@ -165,8 +170,9 @@ impl Run {
         self.list.describe(&self.player, idle, !self.is_live())
     }
 
-    fn steps_view(&self) -> StepsView {
-        let view = self.list.view(&self.player, &self.journal, !self.is_surveying());
+    fn steps_view(&mut self) -> StepsView {
+        let mut view = self.list.view(&self.player, &self.journal, !self.is_surveying());
+        self.add_message_moves(&mut view);
         let with_effect = |it| Comparison { effect: self.effect(Dashed::Original, None), ..it };
         StepsView {
             can_change: self.kind.rules().is_editable,

@@ -25,6 +25,7 @@ mod frame;
 mod kind;
 mod link;
 mod live;
+mod messages;
 mod navigate;
 mod notes;
 mod over_time;

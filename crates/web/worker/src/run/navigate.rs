@@ -89,7 +89,12 @@ impl Run {
 
     /// The way to another step may be long, so it is a seek, which shows its progress and can be cancelled.
     fn take_way(&mut self, to: Move) {
-        match self.list.way(&self.player, to) {
+        let way = if self.stops_at_messages() {
+            self.way_by_messages(to)
+        } else {
+            self.list.way(&self.player, to)
+        };
+        match way {
             Some(Way::Stage(at)) => self.go_to_stage(at),
             Some(Way::Step(index, entrance, begins)) => {
                 self.set_form(None);
@@ -98,6 +103,13 @@ impl Run {
                 self.steer(|player| player.seek(None, before, Goal::Step(index, entrance)));
             }
             Some(Way::Note(step, nth)) => self.go_to_step_note(step, nth, false),
+            Some(Way::Event(event)) => {
+                self.go_to_event(event);
+                self.player.reset_clock();
+                self.list.close_ahead(&self.player);
+                self.list.skip_passed_stages(&self.player);
+                self.follow_step();
+            }
             None => {}
         }
     }
@@ -128,6 +140,11 @@ impl Run {
 
     /// Goes to an event of the open step, and pauses there.
     pub(super) fn go_near(&mut self, event: EventId, time: Time) {
+        self.go_to_event(event);
+        self.player.set_clock(time);
+    }
+
+    fn go_to_event(&mut self, event: EventId) {
         self.remarks.forget_time();
         self.remarks.forget_task();
         self.player.leave_position();
@@ -136,7 +153,6 @@ impl Run {
             self.timeline_mut().look_for(event.into());
             self.run_to(event);
         }
-        self.player.set_clock(time);
     }
 
     pub(super) fn run_to(&mut self, event: EventId) {

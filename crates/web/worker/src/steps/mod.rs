@@ -77,6 +77,8 @@ pub(crate) enum Way {
     Step(usize, Entrance, Time),
     /// To a note of a step.
     Note(usize, usize),
+    /// To an event that is near, and has no stage.
+    Event(EventId),
 }
 
 impl StepList {

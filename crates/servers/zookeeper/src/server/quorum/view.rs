@@ -194,6 +194,11 @@ impl<'a> PeerView<'a> {
         leader.outstanding.iter().map(|one| (one.zxid, one.acks.clone())).collect()
     }
 
+    /// Whether a received segment still waits, because the member waits for its disk.
+    pub fn has_unread(self) -> bool {
+        !self.0.inbox.is_empty()
+    }
+
     /// Returns the member's counters.
     pub fn metrics(self) -> Metrics {
         self.0.metrics

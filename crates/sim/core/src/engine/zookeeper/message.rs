@@ -38,6 +38,11 @@ impl Message {
     pub fn packet(&self) -> Option<&QuorumPacket> {
         if let Body::Packet(packet) = &self.segment.body { Some(packet) } else { None }
     }
+
+    /// The transaction that it carries.
+    pub fn proposal(&self) -> Option<&Proposal> {
+        self.packet().and_then(proposal)
+    }
 }
 
 impl Packet for Message {
@@ -97,7 +102,7 @@ impl Packet for Message {
 
     /// A zxid contains its epoch.
     fn brings(&self, index: u64, _: u64) -> bool {
-        self.packet().and_then(proposal).is_some_and(|one| one.zxid().0 == index.cast_signed())
+        self.proposal().is_some_and(|one| one.zxid().0 == index.cast_signed())
     }
 
     /// Each proposal is acknowledged separately.
@@ -114,7 +119,7 @@ impl Packet for Message {
     }
 
     fn command(&self) -> Option<Label> {
-        self.packet().and_then(proposal).map(|proposal| wording::label(&proposal.0.txn))
+        self.proposal().map(|proposal| wording::label(&proposal.0.txn))
     }
 
     fn is_routine(&self) -> bool {
@@ -128,7 +133,7 @@ impl Packet for Message {
     }
 
     fn last_entry(&self) -> Option<u64> {
-        self.packet().and_then(proposal).map(|proposal| proposal.zxid().0.cast_unsigned())
+        self.proposal().map(|proposal| proposal.zxid().0.cast_unsigned())
     }
 
     fn acknowledged(&self) -> Option<u64> {

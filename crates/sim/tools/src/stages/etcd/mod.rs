@@ -1,14 +1,17 @@
 //! Describes the stages of an action on etcd. Function names are from 3.4; `www/sources.txt` has their later names.
 
+mod appends;
 mod commit;
 mod damage;
 mod failed_start;
 mod interrupted;
 mod memory_snapshot;
 mod peers;
+mod receipt;
 mod recovered;
 mod segments;
 mod startup;
+mod votes;
 mod work;
 mod write;
 
@@ -23,6 +26,7 @@ use sim::machine::Machine;
 use sim::view::{Call, LoggedWrite, Place, StageName, StageView, TrailKind};
 use sim::world::World;
 
+use crate::stages::arrival::Receipt;
 use crate::stages::durability::{Recovered, are_all_reliable};
 use crate::stages::last_write::Statement;
 use crate::stages::narrator;
@@ -106,6 +110,16 @@ impl narrator::Narrator for Narrator {
 
     fn event(&self, event: &ServerEvent, world: &World, node: Node) -> Option<(Topic, StageView)> {
         peers::event(event.etcd(), world, node)
+    }
+
+    fn receipt(&self, receipt: &Receipt<'_>) -> Option<StageView> {
+        receipt::describe(receipt)
+    }
+
+    fn is_probe(&self, world: &World, from: Node, message: &engine::Message) -> bool {
+        let all = world.machine(from).server().map_or_default(appends::progress);
+        all.iter()
+            .any(|(id, one)| *id == message.member() && one.state == raft::ProgressState::Probe)
     }
 
     fn new_log_file(&self, event: &ServerEvent, world: &World, node: Node) -> Option<StageView> {

@@ -3,13 +3,15 @@
 
 use ::etcd::server::{Decision, MemberChange, MemberChangeKind, ServerEvent, View};
 use phrase::say;
-use raft::{EntryId, Role, Storage as _, VoteRejection};
+use raft::{EntryId, MessageType, Role, Storage as _, VoteRejection};
 use sim::base::Node;
 use sim::engine::Server;
+use sim::engine::etcd::Message;
+use sim::trace::TraceEvent;
 use sim::view::{Claim, Place, StageName, StageView};
 use sim::world::World;
 
-use super::{view, work, write};
+use super::{appends, view, work, write};
 use crate::stages::narrator::Topic;
 
 #[expect(clippy::wildcard_enum_match_arm, reason = "most events are no stage")]
@@ -156,11 +158,15 @@ fn changed(node: Node, index: u64, change: &MemberChange, server: &Server) -> Op
 }
 
 /// Describes why raft has turned down a message.
-fn turned_down(decision: raft::Decision, world: &World, node: Node) -> Option<(Topic, StageView)> {
+pub(super) fn turned_down(
+    decision: raft::Decision,
+    world: &World,
+    node: Node,
+) -> Option<(Topic, StageView)> {
     let server = world.machine(node).server()?;
     match decision {
-        raft::Decision::AppendRejected { previous, last, hint } => {
-            Some((Topic::CatchUp(node), append_rejected(node, previous, last, hint)))
+        raft::Decision::AppendRejected { previous, hint, .. } => {
+            Some((Topic::CatchUp(node), append_rejected(world, node, previous, hint)?))
         }
         raft::Decision::VoteIgnored { request, candidate, leader } => {
             let candidate = server.etcd().node_of(candidate)?;
@@ -190,21 +196,21 @@ fn turned_down(decision: raft::Decision, world: &World, node: Node) -> Option<(T
     }
 }
 
-fn append_rejected(node: Node, index: u64, last: u64, hint: u64) -> StageView {
-    let sentence = if last < index {
-        say!(
-            "{node} refuses an append after entry {index}: its log ends at {last}. The leader tries earlier entries."
-        )
-    } else {
-        say!(
-            "{node} refuses an append: its entry {index} has another term. The leader tries earlier entries."
-        )
-    };
-    StageView::inside(node, StageName::AppendRefused, sentence).at(&[Place::Log]).calling(
+/// Finds the append in the trace, because the decision does not have its term.
+fn append_rejected(world: &World, node: Node, index: u64, hint: u64) -> Option<StageView> {
+    let (leader, term) = world.trace().latest().find_map(|record| {
+        let TraceEvent::Sent { from, to, message, .. } = &record.what else { return None };
+        let Message::Raft(message) = message.etcd() else { return None };
+        let is_it = *to == node && message.msg_type == MessageType::App && message.index == index;
+        (is_it && message.term == world.status(node)?.term).then_some((*from, message.log_term))
+    })?;
+    let (sentence, facts) = appends::rejection(node, leader, EntryId { term, index });
+    let stage = StageView::inside(node, StageName::AppendRefused, sentence).at(&[Place::Log]);
+    Some(stage.claiming(facts.map(|fact| Claim::On(node, fact))).calling(
         "raft.handleAppendEntries",
         format!("MsgApp after {index}"),
         say!("no matching entry: reject, with hint {}", hint),
-    )
+    ))
 }
 
 fn vote_ignored(node: Node, candidate: Node, is_leader: bool) -> StageView {

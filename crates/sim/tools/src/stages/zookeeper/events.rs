@@ -64,7 +64,11 @@ fn snapshot_written(world: &World, node: Node, zxid: Zxid, file: &str) -> Option
 }
 
 #[expect(clippy::wildcard_enum_match_arm, reason = "most events are no stage")]
-fn of_quorum(event: &QuorumEvent, world: &World, node: Node) -> Option<(Topic, StageView)> {
+pub(super) fn of_quorum(
+    event: &QuorumEvent,
+    world: &World,
+    node: Node,
+) -> Option<(Topic, StageView)> {
     let stage = |name, sentence| StageView::of_cluster(Some(node), name, sentence);
     let election = match event {
         QuorumEvent::Synchronizing { learner, last, reason, .. } => {

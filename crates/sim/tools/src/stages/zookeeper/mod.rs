@@ -4,8 +4,10 @@ mod detour;
 mod events;
 mod failed_start;
 mod log_files;
+mod receipt;
 mod recovered;
 mod startup;
+mod votes;
 mod write;
 
 use ::zookeeper::Zxid;
@@ -21,6 +23,7 @@ use sim::machine::Machine;
 use sim::view::{Call, LoggedWrite, Place, StageName, StageView, TrailKind};
 use sim::world::World;
 
+use crate::stages::arrival::Receipt;
 use crate::stages::durability::Recovered;
 use crate::stages::narrator;
 use crate::stages::narrator::{Detour, Startup, Topic, Work, last_process, reports};
@@ -112,6 +115,10 @@ impl narrator::Narrator for Narrator {
         node: Node,
     ) -> Option<(Topic, StageView)> {
         events::stage(server_event(event)?, world, node)
+    }
+
+    fn receipt(&self, receipt: &Receipt<'_>) -> Option<StageView> {
+        receipt::describe(receipt)
     }
 
     fn new_log_file(

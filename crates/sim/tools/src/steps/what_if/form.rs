@@ -1,6 +1,6 @@
 //! Describes what can be changed about a step or the cluster.
 
-use phrase::{Phrase, say};
+use phrase::{Phrase, Say as _, say};
 use sim::base::{Node, print_time};
 use sim::scenario::{Action, ClusterSpec};
 use sim::view::{Anchor, StepForm};
@@ -55,8 +55,9 @@ impl Steps {
             let anchor = self.anchor(commentary, index, &stages, skips);
             (anchor.clone(), anchor)
         };
-        let moments =
-            Moment::all(&stages, original.as_ref().is_some_and(|anchor| anchor.is_in_database));
+        let is_in_database = original.as_ref().is_some_and(|anchor| anchor.is_in_database);
+        let near = now.iter().chain(&original).map(|it| it.stage).find(|it| it.message.is_some());
+        let moments = Moment::all(&stages, is_in_database, near);
         let choice = |moment: &Moment| {
             let is_here = |anchor: &&Anchor| anchor.skips == skips && moment.has(anchor);
             let known = now.iter().chain(&original).find(is_here).cloned();
@@ -79,7 +80,7 @@ impl Steps {
                 moments
                     .iter()
                     .find(|moment| moment.has(&anchor))
-                    .map_or(anchor.stage.words().into(), Moment::name)
+                    .map_or(anchor.stage.say(), Moment::name)
             };
             form.was = Some(original.map_or(own_name, name));
         }

@@ -1,11 +1,12 @@
 //! Reads what an etcd server has of the log, and compares that with its leader's log as Raft does.
 
 use ::etcd::server::{DroppedBy, View};
-use raft::MessageType;
+use raft::{MessageType, ProgressState};
 use sim::engine::etcd::sizes::database_bytes;
 use sim::engine::etcd::wording::content;
 use sim::engine::{self, etcd::Message};
 use sim::machine::Machine;
+use sim::network::Flight;
 use sim::view::{Cargo, Entries, EntryRun, LogView};
 use sim::world::World;
 
@@ -22,6 +23,11 @@ pub(super) const READER: Reader = Reader {
     in_memory: |machine, index| started(machine)?.entries(index..index + 1).first().map(content),
     on_disk: |caches, machine, index| caches.etcd.content(machine.node(), &machine.disk, index),
     cargo,
+    repeats,
+    in_message: |message| {
+        let Message::Raft(message) = message.etcd() else { return None };
+        message.entries.first().filter(|_| message.msg_type == MessageType::App).map(content)
+    },
 };
 
 fn started(machine: &Machine) -> Option<View<'_>> {
@@ -90,29 +96,51 @@ fn compare(world: &World, logs: &mut [LogView]) {
     }
 }
 
-fn cargo(message: &engine::Message) -> Option<Cargo> {
-    let message = match message.etcd() {
+#[expect(clippy::wildcard_enum_match_arm, reason = "the others keep their upstream names")]
+fn cargo(whole: &engine::Message) -> Cargo {
+    let named = || Cargo::Other(whole.describe().0);
+    let message = match whole.etcd() {
         Message::Raft(message) => message,
         Message::Snapshot(sent) => {
-            let index = sent.message.snapshot()?.metadata.index;
-            return Some(Cargo::Snapshot(index, sent.database.len() as u64));
+            let index = sent.message.snapshot().map_or(0, |snapshot| snapshot.metadata.index);
+            return Cargo::Snapshot(index, sent.database.len() as u64);
         }
-        Message::Removed(_) | Message::SnapshotStatus(_) | Message::Hash(_) | Message::Dial(_) => {
-            return None;
-        }
+        Message::Removed(_) | Message::SnapshotStatus(_) => return named(),
+        Message::Hash(_) | Message::Dial(_) => return Cargo::Connection,
     };
-    Some(match (message.msg_type, message.entries.first()) {
-        (MessageType::App, Some(first)) => {
-            Cargo::Entries(first.index, message.entries.last()?.index, content(first))
-        }
-        (MessageType::App, None) => Cargo::Commit(message.commit),
-        (MessageType::AppResp, _) if message.reject => Cargo::Rejected(message.index),
-        (MessageType::AppResp, _) => Cargo::Accepted(message.index),
-        (MessageType::Vote, _) => Cargo::Campaign { is_pre_vote: false },
-        (MessageType::PreVote, _) => Cargo::Campaign { is_pre_vote: true },
-        (MessageType::VoteResp | MessageType::PreVoteResp, _) => {
+    match message.msg_type {
+        MessageType::App => match message.entries.first().zip(message.entries.last()) {
+            Some((first, last)) => Cargo::Entries(first.index, last.index),
+            None => Cargo::Commit(message.commit),
+        },
+        MessageType::AppResp if message.reject => Cargo::Rejected(message.index),
+        // The answer to a message of an earlier term names no entry.
+        MessageType::AppResp if message.index > 0 => Cargo::Accepted(message.index),
+        MessageType::Vote => Cargo::Campaign { is_pre_vote: false },
+        MessageType::PreVote => Cargo::Campaign { is_pre_vote: true },
+        MessageType::VoteResp | MessageType::PreVoteResp => {
             Cargo::Vote { is_granted: !message.reject }
         }
-        _ => return None,
-    })
+        MessageType::Prop => Cargo::Forwarded,
+        MessageType::Heartbeat | MessageType::HeartbeatResp if whole.is_routine() => {
+            Cargo::Heartbeat
+        }
+        _ => named(),
+    }
+}
+
+/// While an entry is unconfirmed, each heartbeat causes an empty append and its acknowledgment.
+fn repeats(world: &World, flight: &Flight) -> bool {
+    let Message::Raft(message) = flight.message.etcd() else { return false };
+    let Some(receiver) = started(world.machine(flight.to)) else { return false };
+    if message.msg_type == MessageType::App {
+        return message.entries.is_empty() && message.commit <= receiver.log().committed;
+    }
+    let is_known = |(id, known): (u64, raft::Progress)| {
+        id == message.from
+            && known.state == ProgressState::Replicate
+            && message.index <= known.match_index
+    };
+    flight.message.acknowledged().is_some()
+        && receiver.raft_status().is_some_and(|status| status.progress.into_iter().any(is_known))
 }

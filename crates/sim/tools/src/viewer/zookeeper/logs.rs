@@ -2,7 +2,8 @@
 
 use ::zookeeper::Zxid;
 use ::zookeeper::server::View;
-use ::zookeeper::server::quorum::Packet;
+use ::zookeeper::server::quorum::{Body, Packet};
+use sim::base::Node;
 use sim::check::zookeeper::TxnOutcome;
 use sim::engine::Message;
 use sim::machine::Machine;
@@ -25,6 +26,8 @@ pub(super) const READER: Reader = Reader {
     in_memory,
     on_disk,
     cargo,
+    repeats: |_, _| false,
+    in_message: |message| Some(content_of(&message.zookeeper().proposal()?.0.txn)),
 };
 
 fn started(machine: &Machine) -> Option<View<'_>> {
@@ -128,21 +131,31 @@ fn on_disk(caches: &Caches, machine: &Machine, position: u64) -> Option<Content>
     log.record(&machine.disk, &log.transactions[at], content)
 }
 
-/// The votes of an election are in the servers' own state, because each server sends them to all others.
-fn cargo(message: &Message) -> Option<Cargo> {
-    let packet = message.zookeeper().packet()?;
+fn cargo(message: &Message) -> Cargo {
+    let named = || Cargo::Other(message.describe().0);
+    let packet = match &message.zookeeper().segment.body {
+        Body::Packet(packet) => packet,
+        // An observer's first vote has no candidate.
+        Body::Notification(notification) => {
+            let candidate = u32::try_from(notification.vote.leader);
+            return candidate.map_or_else(|_| named(), |id| Cargo::Ballot(Node(id)));
+        }
+        Body::Connect | Body::Accept | Body::Refuse | Body::Close | Body::Reset | Body::Hello => {
+            return Cargo::Connection;
+        }
+    };
     let zxid = number(packet.zxid());
-    Some(match packet {
-        Packet::Proposal(proposal)
-        | Packet::Inform(proposal)
-        | Packet::InformAndActivate { proposal, .. } => {
-            Cargo::Entries(zxid, zxid, content_of(&proposal.0.txn))
+    match packet {
+        Packet::Proposal(_) | Packet::Inform(_) | Packet::InformAndActivate { .. } => {
+            Cargo::Entries(zxid, zxid)
         }
         // The acknowledgment of NEWLEADER names no transaction.
         Packet::Ack(own) if own.counter() > 0 => Cargo::Accepted(zxid),
         Packet::Commit(_) | Packet::CommitAndActivate { .. } => Cargo::Commit(zxid),
         Packet::Trunc(_) => Cargo::Truncate(zxid),
         Packet::Snap { snapshot, .. } => Cargo::Snapshot(zxid, snapshot.len() as u64),
+        Packet::Ping(_) | Packet::Pong { .. } => Cargo::Heartbeat,
+        Packet::Request(_) => Cargo::Forwarded,
         Packet::Ack(_)
         | Packet::LearnerInfo { .. }
         | Packet::LeaderInfo { .. }
@@ -150,11 +163,8 @@ fn cargo(message: &Message) -> Option<Cargo> {
         | Packet::Diff(_)
         | Packet::NewLeader { .. }
         | Packet::UpToDate
-        | Packet::Ping(_)
-        | Packet::Pong { .. }
-        | Packet::Request(_)
         | Packet::Revalidate { .. }
         | Packet::Revalidated { .. }
-        | Packet::Sync => return None,
-    })
+        | Packet::Sync => named(),
+    }
 }

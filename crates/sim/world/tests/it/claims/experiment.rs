@@ -95,6 +95,7 @@ pub(super) fn confirms(claim: &Claim, event: u64, world_at: &dyn Fn(u64) -> Worl
         Claim::Dropped(node, index) => {
             server(world, *node).etcd().server().view().entries(0..index + 1).is_empty()
         }
+        Claim::On(node, fact) => super::facts::holds(world, *node, *fact),
     }
 }
 

@@ -3,7 +3,9 @@
 //! `user` plays random buttons and faults, and interrupts them at random stages. `experiment` checks a claim on a copy of
 //! the world, without any code of `sim_tools`. [`WORDS`] ties a sentence to its claims.
 
+mod arrivals;
 mod experiment;
+mod facts;
 mod interrupted;
 mod lessons;
 mod outcomes;
@@ -13,7 +15,7 @@ mod user;
 
 use sim::World;
 use sim::scenario::Statement;
-use sim::view::{Claim, CrashOptions, Outcome, Saved, StageView, Task};
+use sim::view::{Claim, CrashOptions, Fact, Outcome, Saved, StageView, Task};
 use sim_tools::crash_test::{CrashTest, Subject};
 use sim_tools::stages::{Preview, Stage};
 
@@ -77,20 +79,33 @@ const WORDS: &[(&[&str], Kind)] = &[
     }),
     (&["the new tree is the database"], |claim| matches!(claim, Claim::Keeps(_, _, true))),
     (&["Without a quorum"], |claim| matches!(claim, Claim::NoQuorum)),
+    (&["so it rejects"], |claim| matches!(claim, Claim::On(_, Fact::Has(.., false)))),
+    (&["appends it.", "appends what follows", "overwrites its log", "so it logs it"], |claim| {
+        matches!(claim, Claim::On(_, Fact::Has(.., true)))
+    }),
+    (&["commits it.", "commits it too", "applies it to its tree"], |claim| {
+        matches!(claim, Claim::On(_, Fact::Commits(_, true)))
+    }),
+    (&["which is no majority"], |claim| matches!(claim, Claim::On(_, Fact::Commits(_, false)))),
+    (&["votes for it.", "keeps its vote"], |claim| {
+        matches!(claim, Claim::On(_, Fact::VotesFor(_)))
+    }),
+    (&["has compacted it"], |claim| matches!(claim, Claim::Dropped(..))),
 ];
 
 fn check(preview: &Preview, Stage { event, view, .. }: &Stage) -> Result<(), String> {
+    check_at(view, *event, &|event| preview.world_at(event))
+}
+
+fn check_at(view: &StageView, event: u64, world_at: &dyn Fn(u64) -> World) -> Result<(), String> {
     let StageView { sentence, claims, .. } = view;
     for (phrases, kind) in WORDS {
         if phrases.iter().any(|phrase| sentence.contains(phrase)) && !claims.iter().any(kind) {
             return Err(format!("no claim for: {sentence}"));
         }
     }
-    let world_at = |event| preview.world_at(event);
-    match claims.iter().find(|claim| !experiment::confirms(claim, *event, &world_at)) {
-        Some(claim) => {
-            Err(format!("false: {sentence}\n{claim:?}\n{}", scenario(&world_at(*event))))
-        }
+    match claims.iter().find(|claim| !experiment::confirms(claim, event, world_at)) {
+        Some(claim) => Err(format!("false: {sentence}\n{claim:?}\n{}", scenario(&world_at(event)))),
         None => Ok(()),
     }
 }

@@ -85,7 +85,7 @@ pub(crate) struct MessageStyle {
 impl MessageStyle {
     /// The appearance of a lost message.
     pub(crate) const LOST: MessageStyle =
-        MessageStyle { class: "lost", letter: '✕', reply: false };
+        MessageStyle { class: "lost", letter: '✗', reply: false };
 
     /// The look of a message.
     pub(crate) fn of(message: &MessageView) -> MessageStyle {
@@ -395,7 +395,7 @@ pub(crate) mod tests {
         for frame in 0..30 {
             motion.advance(40.0 + f64::from(frame) * 16.0);
         }
-        assert_eq!(seen(&motion), [(1, '✕'), (9, '✕')], "the second one arrived");
+        assert_eq!(seen(&motion), [(1, '✗'), (9, '✗')], "the second one arrived");
         for frame in 30..120 {
             motion.advance(40.0 + f64::from(frame) * 16.0);
         }

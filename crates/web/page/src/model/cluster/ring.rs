@@ -86,6 +86,8 @@ pub(crate) struct Ring {
 
 /// A narrower view puts the toolbar at the bottom.
 const NARROW: f64 = 560.0;
+/// In a narrower view, a second line below each disc would cover the links.
+const SLIM: f64 = 360.0;
 /// A shorter view has no room for the toolbar above the servers.
 const LOW: f64 = 470.0;
 /// Below this height, a narrow view has its servers in a row.
@@ -141,7 +143,8 @@ impl Ring {
             _ => (0.095, RADIUS_MAX),
         };
         let largest = (share * stage.width.min(stage.height)).round().clamp(34.0, most);
-        let details = &Detail::ALL[usize::from(style == Style::Large { is_brief: true })..];
+        let is_brief = style == Style::Large { is_brief: true } || stage.width < SLIM;
+        let details = &Detail::ALL[usize::from(is_brief)..];
         let radii = |detail: Detail| {
             let smaller =
                 move |radius: &f64| Some(radius - 2.0).filter(|it| *it >= detail.radius_min());

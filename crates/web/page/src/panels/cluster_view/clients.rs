@@ -4,8 +4,9 @@ use sim_view::{Annotations, ClientView, Color, Label, Palette, Party, Reply, Tal
 use yew::prelude::*;
 
 use crate::model::sentence::Reference;
+use crate::model::text_width::ems;
 use crate::model::view_model::Part;
-use crate::panels::tile::{color_of, ems, halves, hue, short_value};
+use crate::panels::tile::{color_of, halves, hue, short_value};
 use crate::words;
 
 use crate::model::cluster::geometry::{Area, Extent, px};
@@ -191,7 +192,7 @@ pub(super) fn tallies(
                 >
                     { words::tally(tally) }
                     if !has_votes && refused > 0 {
-                        <tspan class="no">{ format!(" ✕{refused}") }</tspan>
+                        <tspan class="no">{ format!(" ✗{refused}") }</tspan>
                     }
                 </text>
             </g>
@@ -203,7 +204,7 @@ pub(super) fn tallies(
 fn one_vote(at: u32, voter: &str, vote: Option<bool>) -> Html {
     let (class, sign) = match vote {
         Some(true) => ("vote yes", "✓"),
-        Some(false) => ("vote no", "✕"),
+        Some(false) => ("vote no", "✗"),
         None => ("vote", ""),
     };
     html! {

@@ -6,9 +6,10 @@ use yew::prelude::*;
 
 use crate::actions::use_engine;
 use crate::model::sentence::Reference;
+use crate::model::text_width::ems;
 use crate::model::view_model::Part;
 use crate::panels::glyph::role_path;
-use crate::panels::tile::{ems, short_value, tint};
+use crate::panels::tile::{short_value, tint};
 use crate::words::{self, EngineText};
 
 use super::clients::{VALUE_FONT, pill, pill_width};

@@ -135,7 +135,7 @@ fn refused(actions: &Actions, name: &str, why: &Phrase) -> Html {
     html! {
         <>
             <p class="fatal" role="alert">
-                <b>{ format!("✖ {name}{}", words::COLON) }</b>
+                <b>{ format!("✗ {name}{}", words::COLON) }</b>
                 { with_code(why) }
             </p>
             { choice(actions) }

@@ -84,7 +84,7 @@ pub(crate) fn paging(axis: &Axis, is_at_rest: bool, controls: &Controls) -> Html
                 aria-label={words::EARLIER.spoken()}
                 onclick={controls.until.reform(move |_| earlier)}
             >
-                { "◂" }
+                { "◀" }
             </button>
             <button
                 class="plain"
@@ -92,7 +92,7 @@ pub(crate) fn paging(axis: &Axis, is_at_rest: bool, controls: &Controls) -> Html
                 aria-label={words::LATEST.spoken()}
                 onclick={controls.cut.reform(|_| None)}
             >
-                { "▸|" }
+                { "▶|" }
             </button>
         </>
     }

@@ -100,7 +100,7 @@ fn value(value: Option<&String>) -> Html {
                 if let Some(value) = value {
                     { value }
                 } else {
-                    { "✖ " }
+                    { "✗ " }
                     { words::DELETED }
                 }
             </div>

@@ -132,7 +132,7 @@ pub(super) fn point(
                 title={words::BACK_TO_MOVE.spoken()}
                 {onclick}
             >
-                <i>{ if kept == 0 { "▸".to_owned() } else { kept.to_string() } }</i>
+                <i>{ if kept == 0 { "▶".to_owned() } else { kept.to_string() } }</i>
             </button>
             <span>{ if kept == 0 { Some(words::FIRST_POSITION.html()) } else { name } }</span>
         </li>
@@ -294,7 +294,7 @@ fn goals(attempt: &ChallengeView, told: &dyn Fn(&str) -> Html) -> Html {
             if at < attempt.met {
                 <i class="met" role="img" aria-label={words::GOAL_MET.spoken()}>{ "✓" }</i>
             } else if at == attempt.met && attempt.is_fixed {
-                <i class="missed">{ "✕" }</i>
+                <i class="missed">{ "✗" }</i>
             } else {
                 <i>{ at + 1 }</i>
             }

@@ -207,7 +207,7 @@ fn goals(attempt: &ExerciseView) -> Html {
             None => (within("i", "", at + 1), None),
             Some(None) => (mark("met", words::GOAL_MET, "✓"), None),
             Some(Some(why)) => (
-                mark("missed", words::GOAL_MISSED, "✕"),
+                mark("missed", words::GOAL_MISSED, "✗"),
                 Some(within("small", "", with_code(&why.spoken()))),
             ),
         };

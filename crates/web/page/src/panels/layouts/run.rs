@@ -109,12 +109,12 @@ fn own_sentence(page: &Page, scene: &ViewModel) -> Html {
     let situation = Situation::of(scene).with_task(true);
     // A young run has only the advice to start a load, which a reader cannot follow.
     let chart = page.chart().filter(|chart| !chart.view.is_young);
-    match (&scene.crash_test, chart, &scene.action.stage) {
+    match (&scene.crash_test, chart, scene.action.told()) {
         (Some(test), ..) => crash_test::sentence(test),
         // The sentence about the curves tells how they end.
         _ if !page.story.has_arrived() && page.narration().is_some() => "…".into(),
         (_, Some(chart), _) => starred(&words::over_time::sentence(&chart)),
-        (.., Some((_, stage))) => stages::sentence(stage),
+        (.., Some(stage)) => stages::sentence(stage),
         _ if situation == Situation::NotStarted => steps::BEFORE_FIRST.html(),
         _ => words::play::situation(situation).into(),
     }

@@ -13,13 +13,14 @@ use sim_view::Transit;
 use yew::prelude::*;
 
 use self::row::ServerRow;
+use self::transits::Traffic;
 use super::size::use_size;
 use super::text::ToHtml as _;
-use super::tile::ems;
 use crate::actions::language::use_language;
 use crate::model::layout::Layout;
 use crate::model::logs::{Cluster, Column, Count, Picture, Room};
 use crate::model::page::Page;
+use crate::model::text_width::ems;
 use crate::model::view_model::ViewModel;
 use crate::words::logs as words;
 
@@ -52,8 +53,7 @@ pub(crate) enum Setting {
 pub(crate) struct Props {
     pub(crate) cluster: Rc<Cluster>,
     pub(crate) setting: Setting,
-    /// The messages in flight, and the time at which they are drawn.
-    pub(crate) transits: Option<(Vec<Transit>, u64)>,
+    pub(crate) transits: Option<Traffic>,
 }
 
 impl Props {
@@ -77,7 +77,13 @@ impl Props {
         let is_told = |id: u64| scene.annotations.flights.iter().any(|card| card.hop.id == id);
         let transits = scene.transits.iter().filter(|it| !is_at_note || is_told(it.id));
         let is_shown = is_readable(scene) && cluster.figure.is_empty();
-        let transits = is_shown.then(|| (transits.cloned().collect(), scene.now_ns));
+        let arrival = scene.action.arrival.as_deref();
+        let transits = is_shown.then(|| Traffic {
+            in_flight: transits.cloned().collect(),
+            arrived: arrival.map(|it| (it.transit.clone(), it.card.hop.fate)),
+            now_ns: scene.now_ns,
+            is_paused: !scene.playback.playing,
+        });
         Some(Props { cluster: Rc::new(cluster), setting, transits })
     }
 }
@@ -91,7 +97,8 @@ fn is_readable(scene: &ViewModel) -> bool {
     };
     let is_slowed = scene.playback.is_auto || scene.transits.iter().any(is_slow);
     let is_followed = is_slowed && !scene.clients.has_load;
-    !scene.transits.is_empty() && (!scene.playback.playing || is_followed)
+    scene.action.arrival.is_some()
+        || !scene.transits.is_empty() && (!scene.playback.playing || is_followed)
 }
 
 #[component]
@@ -146,8 +153,8 @@ pub(crate) fn Logs(Props { cluster, setting, transits }: &Props) -> Html {
             <div class="logs-body">
                 <ul>{ for rows }</ul>
                 <div class="transits" aria-hidden="true">
-                    if let Some((transits, now_ns)) = transits {
-                        { transits::draw(cluster, picture, transits, *now_ns, width) }
+                    if let Some(traffic) = transits {
+                        { transits::draw(cluster, picture, traffic, width) }
                     }
                 </div>
             </div>

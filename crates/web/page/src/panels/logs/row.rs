@@ -13,10 +13,11 @@ use crate::model::inspected::{Detail, Panel};
 use crate::model::logs::{Badge, Cluster, Picture, Row, Tile};
 use crate::model::page::PageEvent;
 use crate::model::sentence::Reference;
+use crate::model::text_width::ems;
 use crate::panels::glyph::role_inline;
 use crate::panels::storage::PANEL_ID;
 use crate::panels::text::{ToHtml as _, within};
-use crate::panels::tile::{ems, pill, short_key};
+use crate::panels::tile::{pill, short_key};
 use crate::words::{EngineText, logs as words, quantity};
 
 /// What all rows of a picture share.

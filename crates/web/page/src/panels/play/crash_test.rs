@@ -284,7 +284,7 @@ fn cell(actions: &Actions, test: &CrashTestView, rows: &[usize], mode: CrashMode
     let (class, mark) = match cell.verdict {
         CrashVerdict::Done => ("done", "✓ "),
         CrashVerdict::NotDone => ("not-done", ""),
-        CrashVerdict::Failed => ("failed", "✕ "),
+        CrashVerdict::Failed => ("failed", "✗ "),
     };
     let onclick = actions.sending(Command::CrashTest(CrashTestAct::Select((row, mode))));
     html! {

@@ -54,7 +54,7 @@ pub(super) fn draw(
                 aria-label={words::EDIT.spoken()}
                 {onclick}
             >
-                { "✎" }
+                { "●" }
             </button>
         </div>
     }

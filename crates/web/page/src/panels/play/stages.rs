@@ -3,7 +3,9 @@
 use std::rc::Rc;
 
 use phrase::Phrase;
-use sim_view::{ActionView, Call, CrashOptions, Label, Node, Offer, Remedy, StageView};
+use sim_view::{
+    ActionView, Call, CrashOptions, Label, MessageCard, Node, Offer, Remedy, StageView,
+};
 use web_protocol::{Command, Move};
 use yew::prelude::*;
 
@@ -23,6 +25,7 @@ use crate::words::{self, play};
 pub(crate) struct Props {
     action: Rc<ActionView>,
     situation: Situation,
+    has_steps: bool,
     moves: Option<MoveProps>,
     stopped: Option<(Node, Remedy)>,
 }
@@ -34,6 +37,7 @@ impl Props {
         Some(Props {
             action: scene.action.clone(),
             situation: Situation::of(scene).with_task(page.story.trial.is_some() || has_steps),
+            has_steps,
             moves: MoveProps::of(page),
             stopped: stopped(page),
         })
@@ -41,7 +45,7 @@ impl Props {
 }
 
 #[component]
-pub(crate) fn Stages(Props { action, situation, moves, stopped }: &Props) -> Html {
+pub(crate) fn Stages(Props { action, situation, has_steps, moves, stopped }: &Props) -> Html {
     let (actions, next) = (use_actions(), use_node_ref());
     use_kept_focus(&next, None);
     // On a small phone, an action on the disk would play below the screen.
@@ -51,12 +55,13 @@ pub(crate) fn Stages(Props { action, situation, moves, stopped }: &Props) -> Htm
         }
     });
     let (at, stage) = action.stage.as_ref().map(|(at, stage)| (*at, stage)).unzip();
+    let is_at_stage = action.told() == stage;
     let name = |(own, name): (usize, &Phrase)| {
         html! {
             <li>
                 <button
-                    class={classes!((Some(own) < at).then_some("done"))}
-                    aria-current={(Some(own) == at).then_some("step")}
+                    class={classes!((Some(own + usize::from(is_at_stage)) <= at).then_some("done"))}
+                    aria-current={(Some(own) == at && is_at_stage).then_some("step")}
                     title={play::GO_TO_STAGE.spoken()}
                     onclick={actions.sending(Command::Go(Move::Stage(own)))}
                 >
@@ -76,11 +81,9 @@ pub(crate) fn Stages(Props { action, situation, moves, stopped }: &Props) -> Htm
         ActionView { past_read: Some((span_ns, result)), .. } => {
             play::past_read(span_ns, result).into()
         }
-        ActionView { stage: Some((_, stage)), .. } => sentence(stage),
+        _ if let Some(stage) = action.told() => sentence(stage),
         ActionView { undone: Some((line, _)), .. } => play::undone(line).into(),
-        _ if *situation == Situation::NotStarted && moves.is_some() => {
-            words::steps::BEFORE_FIRST.html()
-        }
+        _ if *situation == Situation::NotStarted && *has_steps => words::steps::BEFORE_FIRST.html(),
         ActionView { .. } => play::situation(*situation).into(),
     };
     let bar = html! {
@@ -92,13 +95,15 @@ pub(crate) fn Stages(Props { action, situation, moves, stopped }: &Props) -> Htm
         >
             <ol>
                 { for action.names.iter().enumerate().map(name) }
-                if action.names.is_empty() && moves.is_none() {
+                if action.names.is_empty() && !has_steps {
                     <Ahead />
                 }
             </ol>
             <p class="sentence" aria-live="polite">{ said }</p>
             if let Some(offer) = action.offer.clone() {
                 <p class="call hint offer">{ offer_buttons(&actions, offer) }</p>
+            } else if let Some(arrival) = action.arrival.as_ref().filter(|_| is_about_stage) {
+                { message_line(&arrival.card) }
             } else if let Some((node, Remedy::Repair)) = stopped.filter(|_| call.is_none() || action.is_over) {
                 <p class="call hint">{ play::remedies(node) }</p>
             } else {
@@ -127,6 +132,20 @@ pub(crate) fn Stages(Props { action, situation, moves, stopped }: &Props) -> Htm
                 <Moves ..props />
             }
         </>
+    }
+}
+
+/// Says what a message asks, and gives its upstream name.
+fn message_line(card: &MessageCard) -> Html {
+    html! {
+        <p class="call hint message">
+            <b>{ format!("{} → {}", words::party(card.hop.from), words::party(card.hop.to)) }</b>
+            <q>{ card.headline.html() }</q>
+            if !card.fields.is_empty() {
+                <span>{ card.fields.html() }</span>
+            }
+            <code>{ &card.kind }</code>
+        </p>
     }
 }
 

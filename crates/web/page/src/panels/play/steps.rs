@@ -12,6 +12,7 @@ use super::step_row::{Open, Row};
 use crate::actions::table::{Action, Possible};
 use crate::actions::{Actions, use_actions, use_engine};
 use crate::model::engine::Consensus;
+use crate::model::following::View;
 use crate::model::page::{Page, PageEvent};
 use crate::panels::focus::use_kept_focus;
 use crate::panels::menu::action_button;
@@ -223,10 +224,12 @@ pub(crate) struct MoveProps {
 }
 
 impl MoveProps {
-    /// Returns `None` while the run has no step.
+    /// Returns `None` while the run has no step, unless there are messages to go through.
     pub(crate) fn of(page: &Page) -> Option<MoveProps> {
         let scene = page.scene.as_ref()?;
-        scene.steps.as_ref().filter(|steps| steps.count > 0)?;
+        let has_messages =
+            scene.nodes.len() > 1 && matches!(page.view(), Some(View::Cluster | View::Messages));
+        scene.steps.as_ref().filter(|steps| steps.count > 0 || has_messages)?;
         let possible = Possible::on(page);
         let has_next = possible.has(Action::NextStage);
         Some(MoveProps {

@@ -119,7 +119,7 @@ pub(crate) fn Server(props: &Props) -> Html {
             >
                 if let Some(reason) = exit {
                     <p class="fatal">
-                        <b>{ "✖ " }{ words::EXITED }</b>
+                        <b>{ "✗ " }{ words::EXITED }</b>
                         { " " }
                         { linked(&actions, node.node, &reason.into()) }
                     </p>

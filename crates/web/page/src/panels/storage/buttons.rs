@@ -10,10 +10,10 @@ use crate::actions::Actions;
 use crate::model::card::Card;
 use crate::model::inspected::Panel;
 use crate::model::page::PageEvent;
+use crate::model::text_width::ems;
 use crate::panels::menu::{dropping, heading, item, menu};
 use crate::panels::play::servers::way_back;
 use crate::panels::text::{self, ToHtml as _, within};
-use crate::panels::tile::ems;
 use crate::words::{self, disk, inside};
 
 use super::canvas::{Canvas, SMALL};

@@ -7,9 +7,10 @@ use yew::prelude::*;
 use crate::actions::Actions;
 use crate::model::engine::Consensus;
 use crate::model::inspected::{Detail, Panel};
+use crate::model::text_width::ems;
 use crate::model::view_model::Part;
 use crate::panels::text::{ToHtml as _, within};
-use crate::panels::tile::{ems, hue};
+use crate::panels::tile::hue;
 use crate::words::inside::{self as words, Unit};
 use crate::words::{EngineText, disk};
 

@@ -7,7 +7,7 @@ use std::ops::Range;
 use yew::prelude::*;
 
 use crate::model::strip::{COLUMNS, Spans, Width, spans};
-use crate::panels::tile::ems;
+use crate::model::text_width::ems;
 
 use super::canvas::SMALL;
 

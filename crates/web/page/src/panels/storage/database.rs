@@ -9,9 +9,9 @@ use yew::prelude::*;
 use crate::model::inspected::{Detail, Panel};
 use crate::model::sentence::Reference;
 use crate::model::strip::Width;
+use crate::model::text_width::ems;
 use crate::model::view_model::Part;
 use crate::panels::text::ToHtml;
-use crate::panels::tile::code_ems;
 use crate::words::disk;
 use crate::words::inside::{self as words, Unit};
 
@@ -142,7 +142,7 @@ fn root(canvas: &Canvas<'_>, tree: &PageTree, file: &DatabaseView) -> Html {
 fn consistent_index(canvas: &Canvas<'_>, index: u64) -> Cell {
     let class =
         classes!("tile", "consistent-index", canvas.is_at(Stage::Apply).then_some("marked"));
-    let least = INDEX_WIDTH.least.max(code_ems(&index.to_string()) * LARGE + INSET);
+    let least = INDEX_WIDTH.least.max(ems(&index.to_string()) * LARGE + INSET);
     let contents = html! {
         <p {class} data-name={Reference::Entry(index).id()}>
             <i>{ words::CONSISTENT_INDEX.html() }</i>

@@ -6,8 +6,8 @@ use yew::prelude::*;
 
 use crate::model::inspected::{Detail, Panel};
 use crate::model::strip::Width;
+use crate::model::text_width::ems;
 use crate::panels::text::{ToHtml as _, with_code};
-use crate::panels::tile::code_ems;
 use crate::words::{disk, inside as words};
 
 use super::canvas::{Canvas, Heading, LARGE, nothing};
@@ -58,7 +58,7 @@ fn strip(canvas: &Canvas<'_>, log: &MemoryLog) -> Html {
 
 fn sentinel(canvas: &Canvas<'_>, index: u64) -> Cell {
     let width =
-        caption_width(words::SENTINEL.spoken()).max(code_ems(&index.to_string()) * LARGE + INSET);
+        caption_width(words::SENTINEL.spoken()).max(ems(&index.to_string()) * LARGE + INSET);
     let contents = html! {
         <p class={classes!("tile", "sentinel", canvas.is_at(Stage::Load).then_some("arrives"))}>
             <i>{ words::SENTINEL.html() }</i>

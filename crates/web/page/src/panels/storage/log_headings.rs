@@ -5,8 +5,8 @@ use yew::prelude::*;
 
 use crate::model::engine::files::segment;
 use crate::model::strip::Width;
+use crate::model::text_width::ems;
 use crate::panels::text::within;
-use crate::panels::tile::code_ems;
 use crate::words::disk;
 
 use super::canvas::{Canvas, SMALL};
@@ -83,7 +83,7 @@ fn named(canvas: &Canvas<'_>, one: &DiskFile, later: &[&DiskFile]) -> Cell {
         Some((false, &[range])) => disk::range(range, canvas.is_raft()),
         _ => disk::file_state(one),
     };
-    let least = caption_width(&facts).max(code_ems(&short_name(one.name())) * SMALL + INSET);
+    let least = caption_width(&facts).max(ems(&short_name(one.name())) * SMALL + INSET);
     let more = (!later.is_empty()).then(|| within("p", "more", disk::more_files(later)));
     Cell {
         width: Width::fixed(least),

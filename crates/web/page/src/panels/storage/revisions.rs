@@ -7,8 +7,9 @@ use yew::prelude::*;
 use crate::model::inspected::{Detail, Panel};
 use crate::model::storage::newest_keys;
 use crate::model::strip::Width;
+use crate::model::text_width::ems;
 use crate::panels::text::ToHtml as _;
-use crate::panels::tile::{code_ems, short_key};
+use crate::panels::tile::short_key;
 use crate::words::inside::{self as words, Unit};
 use crate::words::lease;
 
@@ -58,7 +59,7 @@ fn keys(canvas: &Canvas<'_>, rows: &[&IndexRow]) -> Html {
     // The revisions of all keys start at one edge.
     let name_width = |row: &&IndexRow| {
         let owner = if row.lease == 0 { 0.0 } else { caption_width(words::LEASE.spoken()) + INSET };
-        code_ems(&short_key(&row.key)) * LARGE + owner
+        ems(&short_key(&row.key)) * LARGE + owner
     };
     let widest = rows.iter().map(name_width).fold(0.0, f64::max);
     let width = Width::fixed((widest + LINK_WIDTH).min(canvas.size.right / 2.0));

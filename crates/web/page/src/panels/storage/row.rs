@@ -6,8 +6,9 @@ use yew::prelude::*;
 use crate::model::inspected::Detail;
 use crate::model::sentence::Reference;
 use crate::model::strip::{COLUMNS, Spans, Width, before_marker, foldings};
+use crate::model::text_width::ems;
 use crate::panels::text::within;
-use crate::panels::tile::{code, code_ems, halves, name_of};
+use crate::panels::tile::{code, halves, name_of};
 use crate::words::inside::{self as words, Unit};
 
 use super::Setting;
@@ -168,7 +169,7 @@ impl Row<'_> {
 
     fn width_of(&self, tile: &Tile, font: f64) -> Width {
         let caption = self.caption(tile).map_or(INSET, |caption| caption_width(&caption));
-        let value = self.value(tile).map_or(0.0, |value| code_ems(&value) * font);
+        let value = self.value(tile).map_or(0.0, |value| ems(&value) * font);
         let least =
             if self.is_flat { caption + value + INSET / 2.0 } else { caption.max(value + INSET) };
         match tile.label {

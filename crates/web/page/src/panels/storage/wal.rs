@@ -9,9 +9,10 @@ use yew::prelude::*;
 use crate::model::engine::files::segment;
 use crate::model::inspected::{Detail, Panel};
 use crate::model::strip::Width;
+use crate::model::text_width::ems;
 use crate::model::view_model::Part;
 use crate::panels::text::{ToHtml as _, within};
-use crate::panels::tile::{code, code_ems, halves};
+use crate::panels::tile::{code, halves};
 use crate::words::{disk, inside as words};
 
 use super::canvas::{Canvas, Heading, LARGE, nothing};
@@ -124,7 +125,7 @@ fn after_damage(canvas: &Canvas<'_>) -> Vec<Cell> {
 /// Makes the cell of a record that is no entry of the log.
 fn record(caption: &str, tile: &Tile, contents: Html) -> Cell {
     let label =
-        tile.label.as_ref().map_or(0.0, |label| code_ems(&halves(label).concat()) * LARGE + INSET);
+        tile.label.as_ref().map_or(0.0, |label| ems(&halves(label).concat()) * LARGE + INSET);
     let least = caption_width(caption).max(label) + INSET;
     Cell { width: Width { least, most: least * 1.3 }, contents }
 }

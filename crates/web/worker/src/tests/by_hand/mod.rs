@@ -7,6 +7,7 @@ mod interrupt;
 mod kinds;
 mod limits;
 mod long_runs;
+mod messages;
 mod notes;
 mod offers;
 mod outcomes;

@@ -12,6 +12,7 @@ const LOAD: SteadyLoad = SteadyLoad { rate: 20, keys: 5, value_bytes: 256, secon
 impl Tab {
     fn look_over_time(&mut self, dashed: Dashed, has_stages: bool) {
         self.command(Command::Select(Selection {
+            stops_at_messages: false,
             query: Query { node: Some(Node(1)), ..Query::default() },
             over_time: Some(dashed),
             has_stages,

@@ -38,7 +38,7 @@ impl Tab {
         self.edit(StepsAct::Change(change));
     }
 
-    fn form(&mut self, step: usize) -> StepForm {
+    pub(super) fn form(&mut self, step: usize) -> StepForm {
         self.go(Move::Step(step));
         self.edit(StepsAct::OpenStep(step));
         let Some(StepsForm::Step(form)) = self.list().form else { panic!("no form") };

@@ -121,8 +121,8 @@ fn pages(actions: &Actions, index: &KeyIndexView) -> Html {
     html! {
         if index.keys > KeyIndexView::KEYS {
             <span>{ text::page(index) }</span>
-            { keys(text::PREVIOUS_KEYS, "▴", index.first.checked_sub(1)) }
-            { keys(text::NEXT_KEYS, "▾", next) }
+            { keys(text::PREVIOUS_KEYS, "▲", index.first.checked_sub(1)) }
+            { keys(text::NEXT_KEYS, "▼", next) }
         }
     }
 }
