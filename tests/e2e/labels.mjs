@@ -9,7 +9,7 @@ const SCREENS = { laptop: { width: 1280, height: 720 }, phone: { width: 390, hei
 /** Addresses outside the workbench. */
 const PLACES = [
   "#course",
-  "#stories/all",
+  "#stories",
   "#one-server/3",
   "#log-matching/4",
   "#log-matching/6",
@@ -20,15 +20,16 @@ const PLACES = [
 function collisions() {
   const ancestors = (element) => (element ? [element, ...ancestors(element.parentElement)] : []);
   // What floats over the page covers it on purpose.
-  const floats = (element) => ["fixed", "sticky"].includes(getComputedStyle(element).position);
+  const floats = (element) => element.matches(".load-form") || /fixed|sticky/.test(getComputedStyle(element).position);
   const found = [];
   const drawn = [];
   const walker = document.createTreeWalker(document.querySelector(".screen"), NodeFilter.SHOW_TEXT);
   while (walker.nextNode()) {
     const { data, parentElement: parent } = walker.currentNode;
     const isShown = parent.checkVisibility({ opacityProperty: true, visibilityProperty: true });
-    // Messages in flight pass over each other.
-    if (!data.trim() || !isShown || parent.closest(".msg, .transit:not(.resting), .only-heard")) continue;
+    // Messages in flight pass over each other, and the timeline's marks are symbols at their times.
+    const isLabel = !parent.closest(".msg, .transit:not(.resting), .track [data-kind], .only-heard");
+    if (!data.trim() || !isShown || !isLabel) continue;
     const chain = ancestors(parent);
     const styles = chain.map((element) => getComputedStyle(element));
     if (styles[0].fill === "none" || styles.some(({ clipPath }) => clipPath === "inset(50%)")) continue;
@@ -85,7 +86,7 @@ async function look({ page }, state) {
   };
   // Tiles slide to their places.
   await moment(100);
-  await until(state, isClean, 3_000).catch(() => {});
+  await until(state, isClean, 1_500).catch(() => {});
   return found.map((fault) => `${state}: ${fault}`);
 }
 
@@ -140,10 +141,8 @@ async function throughPlaces(visitor) {
   const found = await look(visitor, "Welcome");
   for (const hash of PLACES) {
     await page.evaluate((hash) => (location.hash = hash), hash);
-    const step = /\d+$/.exec(hash);
-    await page.locator(step ? "[data-arrived=true]" : ".course, .tale").first().waitFor();
     await moment(500);
-    if (step) await page.locator("[data-arrived=true]").waitFor();
+    await page.locator(hash.includes("/") ? "[data-arrived=true]" : "div.course, .tales").waitFor();
     found.push(...(await look(visitor, hash)));
   }
   same(found, [], "the labels");

@@ -116,7 +116,7 @@ async function zookeeper(visitor, screen) {
   await visitor.hurry();
   await visitor.output("create /greeting hello");
   await visitor.call("pause");
-  await tabs(visitor, screen, { ensemble: "集群", "zookeeper-cluster": "Cluster",
+  await tabs(visitor, screen, { ensemble: "集群成员", "zookeeper-cluster": "Cluster",
     log: "事务日志", tree: "数据树", "zookeeper-sessions": "会话",
     leader: "leader 与 quorum" });
   await fromTopBar(visitor, "打开数据目录");

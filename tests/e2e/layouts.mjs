@@ -170,7 +170,9 @@ async function workbench(visitor) {
   await visitor.call("pause");
   await button(page, "Play").waitFor();
   await page.locator(".stage .side").nth(1).waitFor();
-  same(await page.locator(".stage .side").allTextContents(), ["2 of 5 · no quorum", "3 of 5 · has quorum"], "the sides");
+  const sides = await page.locator(".stage .side").allTextContents();
+  // A label on two lines has no dot.
+  same(sides.map((side) => side.replace(" ·", "")), ["2 of 5 no quorum", "3 of 5 has quorum"], "the sides");
   for (const name of ["n1", "n2", "n3", "n4", "n5"]) {
     await page.locator(`#server-${name}`).click();
     const acts = await page.getByRole("group", { name, exact: true }).boundingBox();
@@ -179,7 +181,7 @@ async function workbench(visitor) {
     check(isApart, `the actions of ${name} cover it`);
   }
   await visitor.output("crash n3");
-  await page.locator(".stage .side", { hasText: "3 of 5 · no quorum" }).waitFor();
+  await page.locator(".stage .side", { hasText: /3 of 5 (· )?no quorum/ }).waitFor();
   await button(page, "Heal partition").click();
   await page.locator(".stage .wall").waitFor({ state: "detached" });
   await visitor.drawer("events");

@@ -1,4 +1,4 @@
-// Checks that each file in www/vendor is an unchanged copy from the npm package that tests/package.json pins.
+// Checks that each script in www/vendor is an unchanged copy from the npm package that tests/package.json pins.
 // The copies let the site build without Node.js.
 
 import { readFileSync } from "node:fs";

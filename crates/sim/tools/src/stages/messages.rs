@@ -12,8 +12,10 @@ use super::{AHEAD_NS_MAX, EVENTS_MAX, Preview};
 use crate::tasks::Step;
 use crate::timeline::{COPY_GROWTH_BYTES_MAX, Timeline};
 
-/// How far the search for the next arrival runs. Every pause after the last step needs one.
+/// How far the search for the next arrival runs.
 const AHEAD_EVENTS_MAX: u64 = 5_000;
+/// The same from an idle cluster, where every pause needs a search that finds nothing.
+const IDLE_EVENTS_MAX: u64 = 700;
 /// How far one search goes back.
 const BACK_EVENTS_MAX: u64 = 100_000;
 
@@ -33,7 +35,8 @@ pub fn next_arrival(
     let mut world = copy(timeline.shown());
     let mut planned = planned.iter().peekable();
     let until_ns = world.now_ns() + AHEAD_NS_MAX;
-    for _ in 0..AHEAD_EVENTS_MAX {
+    let is_idle = world.is_idle() && planned.peek().is_none();
+    for _ in 0..if is_idle { IDLE_EVENTS_MAX } else { AHEAD_EVENTS_MAX } {
         world.give_again(timeline.newest());
         while let Some(line) = planned.next_if(|line| line.event <= world.event()) {
             world.perform_at(line.at_ns, line.action.clone());

@@ -94,6 +94,10 @@ impl Page {
             })
     }
 
+    pub(crate) fn has_steps(&self) -> bool {
+        self.scene.as_ref().and_then(|scene| scene.steps.as_ref()).is_some_and(|it| it.count > 0)
+    }
+
     /// Returns the view, if the layout has a choice.
     pub(crate) fn view(&self) -> Option<View> {
         self.scene.as_ref().filter(|scene| scene.crash_test.is_none())?;

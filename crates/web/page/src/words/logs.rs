@@ -163,6 +163,11 @@ pub(crate) fn cargo(cargo: &Cargo, has_epochs: bool) -> String {
     }
 }
 
+/// Names what a snapshot carries.
+pub(crate) fn state(has_epochs: bool) -> Text {
+    if has_epochs { text!("message" => "tree") } else { text!("message" => "database") }
+}
+
 /// Describes a row for a screen reader. Entries are counted from the one after `uncounted`.
 pub(crate) fn sentence(
     engine: &EngineText,

@@ -234,7 +234,7 @@ pub(crate) fn mark(kind: MarkKind) -> &'static str {
         MarkKind::Leader => "◆",
         MarkKind::Crash => "✗",
         MarkKind::Start => "○",
-        MarkKind::Cut => "∤",
+        MarkKind::Cut => "‖",
         MarkKind::Compaction => "▼",
         MarkKind::Snapshot => "■",
         MarkKind::Violation => "▲",

@@ -104,6 +104,10 @@ impl Run {
 
     /// Returns where a move leads if it also stops at messages.
     pub(super) fn way_by_messages(&mut self, to: Move) -> Option<Way> {
+        // A script or a fixed speed passes a step without its stages.
+        if self.list.close_passed(&self.player) {
+            self.list.open_near(&self.player);
+        }
         let way = self.list.way(&self.player, to);
         match to {
             Move::Next => self.message_before(way.as_ref()).map(way_to).or(way),
@@ -149,6 +153,7 @@ impl Run {
             Some(way) => self.end_of_stage_way(way),
             None => None,
         };
+        let after = after.filter(|event| *event <= before);
         match last_arrival(self.timeline(), after.map_or(0, |event| event.0), before.0) {
             Ok(arrival) => Some(way_to(arrival)),
             Err(reached) => way.or(Some(Way::Event(EventId(reached)))),

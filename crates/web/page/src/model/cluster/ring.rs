@@ -114,6 +114,10 @@ impl Ring {
         self.places.len() > 1 && self.stage.width < NARROW && self.stage.height < FLAT
     }
 
+    pub(crate) fn is_slim(&self) -> bool {
+        self.stage.width < SLIM
+    }
+
     /// Places the servers, preferring more text first and larger discs second.
     pub(crate) fn new(servers: usize, groups: &[Vec<Node>], stage: Extent, style: Style) -> Ring {
         let margin = if stage.height < LOW { 6.0 } else { 16.0 };

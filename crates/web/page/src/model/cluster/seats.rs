@@ -27,6 +27,8 @@ const TALLY_WIDTH: f64 = 116.0;
 const NOTE: Extent = Extent { width: 136.0, height: 38.0 };
 /// The room for "3 of 5 · has quorum".
 const SIDE: Extent = Extent { width: 150.0, height: 20.0 };
+/// The same in two lines.
+const TWO_LINE_SIDE: Extent = Extent { width: 76.0, height: 32.0 };
 /// The size of the button that heals a partition.
 const HEAL: Extent = Extent { width: 150.0, height: 30.0 };
 /// A partition with more sides has no labels.
@@ -66,7 +68,9 @@ impl Ring {
         {
             self.sides.extend(self.seat_side(group).map(|area| (side, area)));
         }
-        for &(candidate, voters) in &wanted.tallies {
+        // A slim picture needs their room for the button that heals a partition.
+        let has_room = !self.is_slim() || self.walls.is_empty();
+        for &(candidate, voters) in wanted.tallies.iter().filter(|_| has_room) {
             let area = self.beside(
                 candidate.index(),
                 self.tally_size(voters),
@@ -127,10 +131,13 @@ impl Ring {
             let own = places().map(|place| area.distance(place)).sum::<f64>() / real(group.len());
             own + if self.covers_link(*area) { 200.0 } else { 0.0 }
         };
-        self.grid(SIDE).filter(is_free).min_by(|one, other| cost(one).total_cmp(&cost(other)))
+        let best = |size| {
+            self.grid(size).filter(is_free).min_by(|one, other| cost(one).total_cmp(&cost(other)))
+        };
+        best(SIDE).or_else(|| best(TWO_LINE_SIDE))
     }
 
-    /// Finds a place on the partition's line for the button that heals it.
+    /// Finds a place on the partition's line, or near it, for the button that heals it.
     pub(crate) fn on_wall(&self) -> Option<Point> {
         let center = self.center();
         let points = self.walls.iter().flat_map(|wall| {
@@ -140,7 +147,17 @@ impl Ring {
         });
         let inside = points.filter(|at| self.whole().distance(*at) < 1e-6);
         let areas: Vec<Area> = inside.map(|at| self.whole().clamp(Area::new(at, HEAL))).collect();
-        (!areas.is_empty()).then(|| self.best(None, areas.into_iter(), center).middle)
+        let best = (!areas.is_empty()).then(|| self.best(None, areas.into_iter(), center))?;
+        // In a slim picture, the line may have no free stretch.
+        let is_free = self.is_clear_of(best);
+        Some(
+            if is_free {
+                best
+            } else {
+                self.best(None, self.grid(HEAL).chain([best]), best.middle)
+            }
+            .middle,
+        )
     }
 
     /// Returns the place of the selected message's card: the middle, or the free place nearest to it.
@@ -349,7 +366,9 @@ mod tests {
         let groups = vec![all[..2].to_vec(), all[2..].to_vec()];
         let quiet = Wanted { sides: groups.clone(), ..Wanted::default() };
         let voting = Wanted { tallies: vec![(all[0], 5), (all[1], 5)], ..quiet.clone() };
-        for stage in STAGES.into_iter().chain([Extent { width: 448.0, height: 478.0 }]) {
+        for stage in
+            STAGES.into_iter().chain([448.0, 320.0].map(|width| Extent { width, height: 440.0 }))
+        {
             let ring = Ring::new(5, &groups, stage, Style::Plain);
             let labels = ring.clone().seat_all(&quiet).sides;
             assert_eq!(labels.len(), 2, "{stage:?}");

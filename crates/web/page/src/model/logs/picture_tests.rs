@@ -312,7 +312,7 @@ fn note_commits(world: &World, committed: &mut Terms) {
 }
 
 const FAULTS: &str =
-    "1s chaos for=12s faults=crash,partition,isolate,disk-slow,crash-during-wal-append";
+    "1s chaos for=12s faults=crash,partition,isolate,disk-slow,disk-full,crash-during-wal-append";
 
 #[test]
 fn every_tile_bar_count_and_flag_of_etcd_is_true_under_random_faults() {
@@ -338,7 +338,7 @@ fn every_tile_bar_count_and_flag_of_zookeeper_is_true_under_random_faults() {
         let text = format!(
             "cluster zookeeper nodes={nodes} seed={seed} tickTime=100ms latency=3ms..12ms \
              sync=4ms..20ms snapCount=25\n0s load put key=/k value=9B rate=15/s\n\
-             1s chaos for=12s faults=crash,partition,isolate,disk-slow\n"
+             1s chaos for=12s faults=crash,partition,isolate,disk-slow,disk-full\n"
         );
         check_run(&text, 14_000 * MILLISECOND_NS, &mut seen);
     }

@@ -10,6 +10,9 @@ use crate::words;
 use crate::model::cluster::geometry::{Area, Line, px};
 use crate::model::cluster::ring::Ring;
 
+/// The height of a label's line.
+const LINE: f64 = 15.0;
+
 /// Draws the lines, and says of each side that has room for it whether it has a quorum.
 pub(super) fn draw(ring: &Ring, scene: &ViewModel) -> Html {
     let wall = |Line { from, to }: &Line| {
@@ -30,6 +33,7 @@ pub(super) fn draw(ring: &Ring, scene: &ViewModel) -> Html {
 }
 
 fn label(scene: &ViewModel, group: &[Node], area: Area) -> Html {
+    let has_two_lines = area.extent.height >= 2.0 * LINE;
     let voters = || scene.voters.iter().filter(|voter| group.contains(*voter));
     let is_up = |voter: &&Node| scene.node(**voter).is_some_and(|node| Part::of(node).is_up());
     let has_quorum = voters().filter(is_up).count() > scene.voters.len() / 2;
@@ -38,11 +42,16 @@ fn label(scene: &ViewModel, group: &[Node], area: Area) -> Html {
         <text
             class={classes!("side", (!has_quorum).then_some("lacking"))}
             x={px(area.middle.x)}
-            y={px(area.middle.y)}
+            y={px(area.middle.y - if has_two_lines { LINE / 2.0 } else { 0.0 })}
         >
             { share }
-            { " · " }
-            <tspan>{ quorum.html() }</tspan>
+            if has_two_lines {
+                { " " }
+                <tspan x={px(area.middle.x)} dy={px(LINE)}>{ quorum.html() }</tspan>
+            } else {
+                { " · " }
+                <tspan>{ quorum.html() }</tspan>
+            }
         </text>
     }
 }

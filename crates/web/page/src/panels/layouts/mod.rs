@@ -91,7 +91,8 @@ pub(crate) fn draw(actions: &Actions, page: &Page, motion: &SharedMotion) -> (&'
     let class = classes!(
         folded,
         has_test.then_some("testing"),
-        moves.as_ref().filter(|_| !has_test).map(|_| "has-steps"),
+        moves.as_ref().filter(|_| !has_test).map(|_| "has-moves"),
+        (!has_test && page.has_steps()).then_some("has-steps"),
         moves.is_some_and(|moves| moves.is_main).then_some("stepping"),
         page.scene
             .as_ref()

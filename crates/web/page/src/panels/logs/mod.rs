@@ -154,7 +154,7 @@ pub(crate) fn Logs(Props { cluster, setting, transits }: &Props) -> Html {
                 <ul>{ for rows }</ul>
                 <div class="transits" aria-hidden="true">
                     if let Some(traffic) = transits {
-                        { transits::draw(cluster, picture, traffic, width) }
+                        { transits::draw(cluster, picture, traffic, &look) }
                     }
                 </div>
             </div>

@@ -1,5 +1,6 @@
 //! Draws one server of the picture *Cluster*: its name, its strips with their marks, and its value.
 
+use std::ops::Range;
 use std::rc::Rc;
 
 use sim_view::{Node, Palette};
@@ -19,6 +20,9 @@ use crate::panels::storage::PANEL_ID;
 use crate::panels::text::{ToHtml as _, within};
 use crate::panels::tile::{pill, short_key};
 use crate::words::{EngineText, logs as words, quantity};
+
+/// The width of the strips' names in ems. The badges begin above them.
+const BAND: f64 = 4.25;
 
 /// What all rows of a picture share.
 #[derive(PartialEq)]
@@ -191,7 +195,6 @@ fn badge(badge: Badge) -> Html {
 
 fn memory(Props { row, look, pointed, .. }: &Props, replayed: u64) -> Html {
     let strip = Strip { look, pointed: *pointed, replayed, differing: &row.differing };
-    let has_tile = |left: f64| row.memory.iter().flatten().any(|tile| tile.borders.1 > left);
     html! {
         <div class="logs-strip in-memory" aria-hidden="true">
             <span>{ words::MEMORY.html() }</span>
@@ -210,7 +213,7 @@ fn memory(Props { row, look, pointed, .. }: &Props, replayed: u64) -> Html {
                 }
                 if let Some((next, borders)) = row.facts.next.zip(row.next_at).filter(|_| row.memory.is_some() && !look.is_figure) {
                     <b
-                        class={classes!("logs-next", has_tile(borders.0).then_some("above"))}
+                        class={classes!("logs-next", has_tile(row, borders.0).then_some("above"))}
                         data-first={next.to_string()}
                         ~style={placed(borders)}
                     >
@@ -239,11 +242,34 @@ fn tiles_of(strip: &Strip<'_>, tiles: &[Tile]) -> Html {
     tiles.iter().enumerate().map(|(at, one)| tile::draw(strip, at, one)).collect()
 }
 
-/// Draws the snapshot's flag on the side of its entry that has room for it.
+/// Returns the place of the snapshot's flag in ems. It is on the side of its entry that has room for it.
+pub(super) fn flag_extent(row: &Row, look: &Look) -> Option<Range<f64>> {
+    let share = row.snapshot_at?;
+    let at = share * look.width;
+    let width = ems(&words::snapshot(row.facts.snapshot, look.has_epochs)) * SMALL + 1.0;
+    Some(if width > at && share < 0.5 { at..at + width } else { at - width..at })
+}
+
+/// Lists the places, in ems, of the labels that stand on a row's upper edge.
+pub(super) fn upper_extents(row: &Row, look: &Look) -> impl Iterator<Item = Range<f64>> {
+    let badge = |badge: &Badge| ems(&words::badge(*badge)) * SMALL + 1.25;
+    let badges: f64 = row.facts.standing.badges.iter().map(badge).sum();
+    let next = row.next_at.filter(|(left, _)| has_tile(row, *left)).map(|(left, _)| {
+        left * look.width..left * look.width + ems(words::NEXT.spoken()) * SMALL + 1.0
+    });
+    next.into_iter().chain([-BAND..badges - BAND])
+}
+
+fn has_tile(row: &Row, left: f64) -> bool {
+    row.memory.iter().flatten().any(|tile| tile.borders.1 > left)
+}
+
 fn flag(row: &Row, look: &Look) -> Html {
-    let Some(at) = row.snapshot_at else { return Html::default() };
+    let Some((at, extent)) = row.snapshot_at.zip(flag_extent(row, look)) else {
+        return Html::default();
+    };
     let label = words::snapshot(row.facts.snapshot, look.has_epochs);
-    let points_right = (ems(&label) * SMALL + 1.0) > at * look.width && at < 0.5;
+    let points_right = extent.end > at * look.width;
     html! {
         <b
             class={classes!("logs-flag", points_right.then_some("after"))}

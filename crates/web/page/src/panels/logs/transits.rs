@@ -8,6 +8,7 @@ use std::ops::Range;
 use sim_view::{Cargo, Fate, Node, Transit};
 use yew::prelude::*;
 
+use super::row::{Look, flag_extent, upper_extents};
 use super::tile::{color, forms};
 use super::{fitting, room};
 use crate::model::cluster::geometry::real;
@@ -17,6 +18,9 @@ use crate::words::logs as words;
 
 /// What a label's box adds to its text, in ems.
 const PADDING: f64 = 1.5;
+
+/// On a shorter axis, a snapshot's size would leave it no place beside a flag.
+const SIZE_ROOM: f64 = 30.0;
 
 /// The messages of one moment.
 #[derive(Clone, PartialEq)]
@@ -65,9 +69,9 @@ impl Placed<'_> {
         let meet = if self.label == other.label {
             traffic.is_paused && self.gap(traffic.now_ns) == other.gap(traffic.now_ns)
         } else {
-            rows(self.way).start < rows(other.way).end && rows(other.way).start < rows(self.way).end
+            overlap(&rows(self.way), &rows(other.way))
         };
-        meet && self.extent().start < other.extent().end && other.extent().start < self.extent().end
+        meet && overlap(&self.extent(), &other.extent())
     }
 
     /// Returns the gap between two rows that it is nearest to, as the position of the lower row.
@@ -79,7 +83,12 @@ impl Placed<'_> {
     }
 }
 
-pub(super) fn draw(cluster: &Cluster, picture: &Picture, traffic: &Traffic, width: f64) -> Html {
+fn overlap<T: PartialOrd>(one: &Range<T>, other: &Range<T>) -> bool {
+    one.start < other.end && other.start < one.end
+}
+
+pub(super) fn draw(cluster: &Cluster, picture: &Picture, traffic: &Traffic, shared: &Look) -> Html {
+    let width = shared.width;
     let arrived = traffic.arrived.as_ref();
     let fate =
         |transit: &Transit| arrived.filter(|(own, _)| own.id == transit.id).map(|(_, fate)| *fate);
@@ -92,7 +101,11 @@ pub(super) fn draw(cluster: &Cluster, picture: &Picture, traffic: &Traffic, widt
         let places = places(cluster, picture, transit, fate(transit).is_some(), width);
         let is_free = |placed: &&Placed<'_>| {
             let extent = placed.extent();
-            extent.start >= -1.0
+            let gap = placed.gap(traffic.now_ns);
+            let flag = flag_extent(&picture.rows[gap - 1], shared);
+            let mut fixed = upper_extents(&picture.rows[gap], shared).chain(flag);
+            !(traffic.is_paused && fixed.any(|other| overlap(&extent, &other)))
+                && extent.start >= -1.0
                 && extent.end <= width + 0.25
                 && !all.iter().any(|it| placed.covers(it, traffic))
         };
@@ -146,7 +159,7 @@ fn places<'a>(
         return Vec::new();
     };
     let (left, right) = picture.axis.around(position);
-    let (kind, label) = look(cluster, transit, room((left, right), width));
+    let (kind, label) = look(cluster, transit, room((left, right), width), width);
     let is_in_column = matches!(
         transit.cargo,
         Cargo::Entries(..)
@@ -197,12 +210,15 @@ fn position(cluster: &Cluster, transit: &Transit) -> Option<u64> {
 }
 
 /// Returns the classes and the label of a message.
-fn look(cluster: &Cluster, transit: &Transit, room: f64) -> (Classes, Option<String>) {
+fn look(cluster: &Cluster, transit: &Transit, room: f64, width: f64) -> (Classes, Option<String>) {
     let class = match transit.cargo {
         Cargo::Entries(first, last) => {
             let content = transit.content.as_ref().filter(|_| first == last);
             let label = fitting(forms(content, last - first + 1, cluster.has_epochs), room);
             return (classes!("carries", color(content, &cluster.palette)), label);
+        }
+        Cargo::Snapshot(..) if width < SIZE_ROOM => {
+            return ("carries hue blue".into(), Some(words::state(cluster.has_epochs).to_string()));
         }
         Cargo::Snapshot(..) => "carries hue blue",
         Cargo::Rejected(_) | Cargo::Truncate(_) => "refusal",

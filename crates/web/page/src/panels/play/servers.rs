@@ -76,9 +76,9 @@ pub(crate) fn ServerActions(props: &Props) -> Html {
         [actions.running(Action::Crash), actions.starting(Task::RestartAll)].map(single);
     // The remedies keep the end of the row, so that a late click does not cut the power of another server.
     html! {
-        <div class="acts" role="group" aria-label={node.to_string()} ref={group} tabindex="-1">
+        <div class="acts" role="group" aria-label={node.to_string()} ref={group} tabindex="-1" ~style={format!("--server:'{node}'")}>
             if has_peers {
-                { action_button(&actions, possible, Action::Partition, "", partition) }
+                { action_button(&actions, possible, Action::Partition, if has_marked { "" } else { "of-server" }, partition) }
             }
             // The key lets the focus go from the menu to *Restart all servers*.
             <span

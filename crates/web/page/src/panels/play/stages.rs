@@ -33,7 +33,7 @@ pub(crate) struct Props {
 impl Props {
     pub(crate) fn of(page: &Page) -> Option<Props> {
         let scene = page.scene.as_ref()?;
-        let has_steps = scene.steps.as_ref().is_some_and(|steps| steps.count > 0);
+        let has_steps = page.has_steps();
         Some(Props {
             action: scene.action.clone(),
             situation: Situation::of(scene).with_task(page.story.trial.is_some() || has_steps),

@@ -235,7 +235,7 @@ impl MoveProps {
         Some(MoveProps {
             has_previous: possible.has(Action::PreviousStage),
             has_next,
-            is_main: has_next && !scene.playback.playing,
+            is_main: has_next && !scene.playback.playing && page.has_steps(),
         })
     }
 }

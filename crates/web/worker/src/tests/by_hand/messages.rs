@@ -119,6 +119,24 @@ fn next_goes_by_messages_in_the_middle_of_a_load() {
 }
 
 #[test]
+fn previous_goes_back_in_a_step_that_a_script_has_passed() {
+    let mut tab = Tab::of_text("cluster etcd nodes=3 seed=1\n2s put pet cat\n");
+    tab.look_at_cluster();
+    tab.go(Move::Step(0));
+    tab.next_until("appends it.");
+    let (event, _) = tab.stop();
+    let mut tab = Tab::of_text(&tab.text());
+    let query = Query { has_logs: true, ..Query::default() };
+    let selection =
+        Selection { query, has_stages: true, stops_at_messages: true, ..Selection::default() };
+    tab.command(Command::Select(selection));
+    let id = tab.ask(Request::Seek(event));
+    assert_eq!(tab.answer(id), Ok(Answer::Done));
+    tab.go(Move::Previous);
+    assert!(tab.world().event() < event && tab.frame().action.stage.is_some());
+}
+
+#[test]
 fn link_opens_at_its_senders_message() {
     let mut tab = Tab::at_write("etcd");
     tab.next_until("appends it.");
