@@ -158,7 +158,7 @@ async function repairByMessages(visitor) {
   await visitor.says("n5 has rejected");
   await page.locator(".roll .cargo.refusal").first().waitFor();
   const dashes = (selector) => page.locator(selector).first().evaluate((one) => getComputedStyle(one).strokeDasharray);
-  check((await dashes(".roll .hop.reply")) !== (await dashes(".roll .hop:not(.reply)")), "a reply looks like a request");
+  check((await dashes(".roll .reply")) !== (await dashes(".roll .hop")), "a reply looks like a request");
   await accessible(visitor, "a message in the diagram");
 }
 

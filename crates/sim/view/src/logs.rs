@@ -131,7 +131,7 @@ pub enum Cargo {
     },
     /// A ZooKeeper server's vote for this server.
     Ballot(Node),
-    /// A client's request, on its way to the leader.
+    /// A client's request that a follower passes to its leader.
     Forwarded,
     /// A heartbeat, or its response.
     Heartbeat,

@@ -1,8 +1,8 @@
 //! The arrival of a message: whether it is worth a stop, and what its receiver does.
 //!
 //! A heartbeat is idle if it changes nothing on its receiver, and starts no repair of a log. So are the empty appends
-//! and the repeated acknowledgments that it causes. A message that is lost at the end of its way counts as an arrival,
-//! because the pictures show it in flight.
+//! and the repeated acknowledgments that it causes. A message that is lost when it arrives counts too,
+//! unless its receiver is down and it carries no data.
 
 use phrase::{Phrase, say};
 use sim::base::Node;
@@ -93,7 +93,9 @@ impl Due {
         let carried = cargo(world, message);
         let essence = |it: &ServerStatus| (it.role, it.term, it.leader, it.commit);
         let after = world.status(to);
-        let is_news = !self.is_routine
+        let has_data =
+            matches!(carried, Cargo::Entries(..) | Cargo::Snapshot(..) | Cargo::Forwarded);
+        let is_news = !self.is_routine && (self.before.is_some() || has_data)
             || self.before.as_ref().map(essence) != after.as_ref().map(essence)
             || carried != Cargo::Connection
                 && sent(world).any(|(_, it)| starts_repair(world, to, it));
@@ -107,7 +109,7 @@ impl Due {
 #[expect(clippy::wildcard_enum_match_arm, reason = "an idle cluster sends no other message")]
 fn starts_repair(world: &World, from: Node, message: &Message) -> bool {
     match cargo(world, message) {
-        Cargo::Heartbeat | Cargo::Connection | Cargo::Accepted(_) => false,
+        Cargo::Heartbeat | Cargo::Connection | Cargo::Accepted(_) | Cargo::Ballot(_) => false,
         Cargo::Commit(_) => narrator(world).is_probe(world, from, message),
         _ => true,
     }

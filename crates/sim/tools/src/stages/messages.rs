@@ -1,4 +1,4 @@
-//! Finds the [arrivals](super::arrival) around the displayed event, and those of a step.
+//! Finds the [arrivals](super::arrival) around the displayed event, and the arrivals of a step.
 //!
 //! Each search runs a copy of the world and blocks its caller, so each has a limit.
 

@@ -1,6 +1,6 @@
 //! Places the labels of the arrows in the space-time diagram.
 //!
-//! A label stands on its own arrow, and covers no other label. An arrow without such a place gets no label.
+//! A label is on its own arrow, and covers no other label. An arrow without such a place gets no label.
 
 use sim_view::Hop;
 

@@ -1,6 +1,6 @@
 //! The width of a text in the app's font, so that a picture can choose its labels before they are drawn.
 //!
-//! The widths are those of the weight 600, and ignore kerning. A regular text is a little narrower.
+//! The widths are for the weight 600, and ignore kerning. A regular text is a little narrower.
 
 /// The widths of the ASCII characters from the space on, in hundredths of an em. All digits are equally wide.
 const ASCII: [u8; 95] = [

@@ -377,7 +377,7 @@ fn hops(arrows: &[&Arrow<'_>], is_picked: bool) -> Html {
         let shape = lines.get_or_default(if is_faint {
             "faint".to_owned()
         } else {
-            format!("hop {class}{}", if hop.is_reply { " reply" } else { "" })
+            format!("{} {class}", if hop.is_reply { "reply" } else { "hop" })
         });
         shape.push_str(&line);
         // The dashes of a reply would break up its head.

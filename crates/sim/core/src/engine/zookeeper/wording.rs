@@ -14,7 +14,7 @@ pub(super) fn message(body: &Body) -> Option<(Phrase, Phrase)> {
             let vote = notification.vote;
             Some((
                 say!("I vote for {}.", name_of(vote.leader)),
-                say!("its log ends at {}", vote.zxid),
+                say!("epoch {}, zxid {}", vote.epoch, vote.zxid),
             ))
         }
         Body::Notification(notification) => {

@@ -19,6 +19,12 @@ pub(super) fn rejection(
     (sentence, [Fact::Has(index, term, false), Fact::Sends(leader, StageName::Rejection)])
 }
 
+pub(super) fn overwriting(node: Node, EntryId { term, index }: EntryId, old: u64) -> Phrase {
+    say!(
+        "Entry {index} on {node} is from term {old}, not {term}. So {node} overwrites its log from there with the leader's."
+    )
+}
+
 pub(super) fn append(receipt: &Receipt<'_>, message: &raft::Message) -> Option<StageView> {
     let Receipt { world, from, node, .. } = *receipt;
     receipt.after.status().leader.filter(|leader| *leader == from)?;
@@ -53,23 +59,20 @@ pub(super) fn append(receipt: &Receipt<'_>, message: &raft::Message) -> Option<S
     };
     let index = new.index;
     if let Some(old) = before.term_at(index) {
-        let sentence = say!(
-            "Entry {index} on {node} is from term {old}, not {}. So {node} overwrites its log from there with the leader's.",
-            new.term
-        );
+        let sentence = overwriting(node, EntryId { term: new.term, index }, old);
         return Some(receipt.tell(sentence, &[facts[0], confirms, Fact::Has(index, old, false)]));
     }
     let label = receipt.message.command();
     let matched = index - 1;
     let sentence = match &label {
         Some(label) => say!(
-            "{from} sends {label} as entry {index}. Their logs match up to entry {matched}, so {node} appends it."
+            "{node} gets {label} from {from} as entry {index}. Their logs match up to entry {matched}, so it appends it."
         ),
         None if message.entries.len() == 1 => say!(
-            "{from} sends entry {index}. Their logs match up to entry {matched}, so {node} appends it."
+            "{node} gets entry {index} from {from}. Their logs match up to entry {matched}, so it appends it."
         ),
         None => say!(
-            "{from} sends {what}. Their logs match up to entry {matched}, so {node} appends what follows."
+            "{node} gets {what} from {from}. Their logs match up to entry {matched}, so it appends what follows."
         ),
     };
     Some(StageView { label, ..receipt.tell(sentence, &facts) })

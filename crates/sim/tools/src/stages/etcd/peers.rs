@@ -8,7 +8,7 @@ use sim::base::Node;
 use sim::engine::Server;
 use sim::engine::etcd::Message;
 use sim::trace::TraceEvent;
-use sim::view::{Claim, Place, StageName, StageView};
+use sim::view::{Claim, Fact, Place, StageName, StageView};
 use sim::world::World;
 
 use super::{appends, view, work, write};
@@ -72,7 +72,17 @@ fn campaign(node: Node, role: Role, term: u64, is_alone: bool) -> Option<StageVi
 }
 
 fn received(node: Node, first: u64, last: u64, replaces: bool, view: View<'_>) -> StageView {
-    let sentence = if replaces {
+    let dropped = view.dropped().filter(|_| replaces).and_then(|dropped| dropped.entries.first());
+    let terms =
+        dropped.filter(|old| old.index == first).map(|old| old.term).zip(view.term_at(first));
+    let mut claims = Vec::new();
+    let sentence = if let Some((old, term)) = terms {
+        claims.extend(
+            [(old, false), (term, true)]
+                .map(|(term, is_so)| Claim::On(node, Fact::Has(first, term, is_so))),
+        );
+        appends::overwriting(node, EntryId { term, index: first }, old)
+    } else if replaces {
         say!("Entry {first} on {node} conflicts with the leader's log, so {node} replaces it.")
     } else if let Some(term) = term_begun_by(last, view).filter(|_| first == last) {
         say!("{node} gets the leader's entry {last}: the empty entry that starts term {term}.")
@@ -82,6 +92,7 @@ fn received(node: Node, first: u64, last: u64, replaces: bool, view: View<'_>) -
         say!("{node} gets entries {first} to {last} from the leader.")
     };
     StageView {
+        claims,
         call: Some(write::append(first, last, replaces, view)),
         ..StageView::inside(node, StageName::CatchUp, sentence).at(&[Place::Log, Place::Wal])
     }

@@ -77,6 +77,16 @@ fn of_raft(receipt: &Receipt<'_>, message: &raft::Message) -> Option<StageView> 
         Type::Heartbeat => heartbeat(receipt, message),
         Type::Vote | Type::PreVote => votes::request(receipt, message),
         Type::VoteResp | Type::PreVoteResp => Some(votes::response(receipt, message)),
+        Type::Prop
+            if after.last_index > receipt.before.status().last_index
+                && receipt.message.is_routine() =>
+        {
+            let index = after.last_index;
+            let sentence = say!(
+                "{from} has started, and announces itself to the cluster. {node} leads, so it appends that as entry {index}."
+            );
+            tell(sentence, &[role[0], Fact::EndsAt(index)])
+        }
         Type::Prop if after.last_index > receipt.before.status().last_index => {
             let index = after.last_index;
             let sentence =

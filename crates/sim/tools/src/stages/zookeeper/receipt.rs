@@ -98,7 +98,7 @@ fn on_learner(receipt: &Receipt<'_>, packet: &Packet, before: PeerView<'_>) -> O
         ),
         Packet::NewLeader { .. } => tell(
             say!(
-                "{from} has sent its whole history. {node} saves that and epoch {}, and then acknowledges it.",
+                "{from} has sent all that {node} lacked. {node} saves that and epoch {}, and then acknowledges it.",
                 zxid.epoch()
             ),
             &[],

@@ -8,7 +8,7 @@ use sim::base::Node;
 use sim::engine::zookeeper::quorum::name_of;
 use sim::view::{Fact, StageView};
 
-use super::{events, quorum_events};
+use super::{events, quorum_events, view};
 use crate::stages::arrival::Receipt;
 
 pub(super) fn describe(
@@ -77,6 +77,8 @@ fn compared(
     let theirs = name_of(vote.leader);
     let own = name_of(kept.leader);
     let votes = after.votes();
+    let sender = receipt.world.machine(from).server().and_then(|server| view(server).peer());
+    let is_outdated = sender.is_some_and(|it| it.leader().is_some() || it.vote() != vote);
     let agrees = |id: ServerId| votes.contains(&(id, kept));
     Some(if vote == kept && before.vote() != kept {
         say!("{from} votes for {theirs}. That vote is better than its own, so {node} adopts it.")
@@ -86,6 +88,10 @@ fn compared(
         )
     } else if vote == kept {
         say!("{from} votes for {theirs}, as {node} does. That is no majority yet, so {node} waits.")
+    } else if is_outdated {
+        say!(
+            "{from} voted for {theirs} earlier, and has moved on since. {node} keeps its better vote for {own}."
+        )
     } else if vote.leader == kept.leader {
         say!(
             "{from} votes for {theirs} with an older epoch or zxid. {node} keeps its vote, which has the newer ones."

@@ -2,11 +2,12 @@
 
 use ::zookeeper::Zxid;
 use ::zookeeper::server::View;
-use ::zookeeper::server::quorum::{Body, Packet};
+use ::zookeeper::server::quorum::{Body, Packet, PeerState};
 use sim::base::Node;
 use sim::check::zookeeper::TxnOutcome;
 use sim::engine::Message;
 use sim::machine::Machine;
+use sim::network::Flight;
 use sim::view::{Cargo, Content, Entries, EntryRun, LogView};
 use sim::world::World;
 
@@ -26,7 +27,7 @@ pub(super) const READER: Reader = Reader {
     in_memory,
     on_disk,
     cargo,
-    repeats: |_, _| false,
+    repeats,
     in_message: |message| Some(content_of(&message.zookeeper().proposal()?.0.txn)),
 };
 
@@ -167,4 +168,19 @@ fn cargo(message: &Message) -> Cargo {
         | Packet::Revalidated { .. }
         | Packet::Sync => named(),
     }
+}
+
+/// Servers repeat their votes, and answer each vote also after their election has ended.
+fn repeats(world: &World, flight: &Flight) -> bool {
+    let Body::Notification(notification) = &flight.message.zookeeper().segment.body else {
+        return false;
+    };
+    let peer = |node| started(world.machine(node)).and_then(View::peer);
+    let Some(receiver) = peer(flight.to) else { return false };
+    let is_looking = notification.state == PeerState::Looking;
+    if receiver.leader().is_some() {
+        return !is_looking || peer(flight.from).is_some_and(|sender| sender.leader().is_some());
+    }
+    let known = (flight.from.0.into(), notification.vote);
+    is_looking && notification.round == receiver.round() && receiver.votes().contains(&known)
 }

@@ -12,7 +12,7 @@ use crate::support::{seeds, world};
 
 /// The most arrivals of an action that are checked. A load repeats itself.
 const ARRIVALS_MAX: usize = 60;
-/// Says only that a message has arrived.
+/// Begins the sentence that says only that a message has arrived.
 const PLAIN: &str = "# gets ";
 
 /// Describes and checks each arrival, and returns the sentences.
@@ -73,8 +73,11 @@ fn assert_true(seeds: std::ops::Range<u64>) {
     println!("{counts:#?}");
     assert!(failures.is_empty(), "{}", failures.join("\n\n"));
     let all: usize = counts.values().sum();
-    let plain: usize =
-        counts.iter().filter(|(it, _)| it.starts_with(PLAIN)).map(|(_, count)| count).sum();
+    let plain: usize = counts
+        .iter()
+        .filter(|(it, _)| it.starts_with(PLAIN) && !it.contains(" so "))
+        .map(|(_, count)| count)
+        .sum();
     assert!(100 * plain < all, "{plain} of {all} sentences give no reason");
 }
 

@@ -282,13 +282,14 @@ impl Facts {
 /// Old entries in a fold do not count, or every log would have several terms.
 fn has_several_terms(rows: &[Rc<Row>]) -> bool {
     let tiles = rows.iter().flat_map(|row| row.memory.iter().flatten().chain(&row.disk));
-    let mut terms = tiles.filter_map(|tile| match &tile.kind {
+    let terms = tiles.filter_map(|tile| match &tile.kind {
         Kind::Entries(held)
             if tile.first > 1 || held.content != Some(sim_view::Content::Internal) =>
         {
-            Some(held.terms.1)
+            Some(held.old_term.into_iter().chain([held.terms.1]))
         }
         Kind::Entries(_) | Kind::Compacted | Kind::InSnapshot(_) | Kind::Damaged(_) => None,
     });
+    let mut terms = terms.flatten();
     terms.next().is_some_and(|first| terms.any(|term| term != first))
 }

@@ -250,7 +250,7 @@ pub(super) fn flag_extent(row: &Row, look: &Look) -> Option<Range<f64>> {
     Some(if width > at && share < 0.5 { at..at + width } else { at - width..at })
 }
 
-/// Lists the places, in ems, of the labels that stand on a row's upper edge.
+/// Lists the places, in ems, of the labels that are at a row's upper edge.
 pub(super) fn upper_extents(row: &Row, look: &Look) -> impl Iterator<Item = Range<f64>> {
     let badge = |badge: &Badge| ems(&words::badge(*badge)) * SMALL + 1.25;
     let badges: f64 = row.facts.standing.badges.iter().map(badge).sum();

@@ -18,7 +18,8 @@ use crate::words::logs as words;
 
 /// What a label's box adds to its text, in ems.
 const PADDING: f64 = 1.5;
-
+/// The distance of an arrow from a border, in ems. A commit bar can be on the border.
+const ASIDE: f64 = 0.6;
 /// On a shorter axis, a snapshot's size would leave it no place beside a flag.
 const SIZE_ROOM: f64 = 30.0;
 
@@ -88,7 +89,7 @@ fn overlap<T: PartialOrd>(one: &Range<T>, other: &Range<T>) -> bool {
 }
 
 pub(super) fn draw(cluster: &Cluster, picture: &Picture, traffic: &Traffic, shared: &Look) -> Html {
-    let width = shared.width;
+    let width = shared.width.max(1.0);
     let arrived = traffic.arrived.as_ref();
     let fate =
         |transit: &Transit| arrived.filter(|(own, _)| own.id == transit.id).map(|(_, fate)| *fate);
@@ -131,7 +132,7 @@ pub(super) fn draw(cluster: &Cluster, picture: &Picture, traffic: &Traffic, shar
         );
         let style = format!(
             "--left:{:.4};--from:{from};--to:{to};--share:{:.3};--between:{}",
-            placed.at / width.max(1.0),
+            placed.at / width,
             share(transit, traffic.now_ns),
             placed.gap(traffic.now_ns)
         );
@@ -177,7 +178,9 @@ fn places<'a>(
     borders.sort_by(|one, other| (one - best).abs().total_cmp(&(other - best).abs()));
     let crosses_nothing = transit.content.is_some() && from.abs_diff(to) == 1 && !has_arrived;
     let middle = crosses_nothing.then_some((left.midpoint(right), Side::Middle));
-    let beside = borders.into_iter().flat_map(|at| [(at, Side::Right), (at, Side::Left)]);
+    let beside = borders
+        .into_iter()
+        .flat_map(|at| [(at + ASIDE / width, Side::Right), (at - ASIDE / width, Side::Left)]);
     let class = classes!("transit", kind, (to < from).then_some("upward"));
     let place = |(at, side): (f64, Side)| Placed {
         transit,
