@@ -270,7 +270,7 @@ async function frameSettings(context, address) {
   same(loaded.filter((url) => url.includes("embed")), [], "requests for a frame that is far below the screen");
   await host.locator("iframe").scrollIntoViewIfNeeded();
   const inside = host.frameLocator("iframe");
-  await inside.locator("html[data-theme=dark][lang=zh-CN] .worlds .inside").waitFor();
+  await inside.locator("html[data-theme=dark][lang=zh-CN] .worlds .logs").waitFor();
   await shows(inside, ".go", "下一步");
   same(await host.evaluate(() => localStorage.length), 0, "what the frame has stored");
 }

@@ -123,6 +123,8 @@ const UNFINISHED_EDITS = ["a6aaf259"];
 
 /** The commits with a file that was saved at the stage *Written* of its second write, with a note and later steps. */
 const LATER_STEPS = ["9604b1d4"];
+/** The releases that store the message at which a fault was made. */
+const FAULTS_AT_MESSAGES = ["70bc8992"];
 
 /** The commits with an edit whose original outcomes and stages are values. */
 const EDITED_OUTCOMES = ["7627cdee"];
@@ -343,6 +345,15 @@ async function laterStepsOpen({ address }, commit) {
     same([steps.length, steps[2].outcome], [5, "entry 10 not synced"], "the number of steps, and the crash");
     const scenario = spawnSync(CLI, ["open", await visitor.call("link")], { encoding: "utf8" }).stdout;
     check(scenario.includes(" at written\n"), `the stage of the crash is not in ${scenario}`);
+  });
+}
+
+async function faultAtMessageOpens({ address }, commit) {
+  await inWindow(async (context) => {
+    const visitor = await Visitor.arrive(context, address);
+    await loadFile(visitor, `${commit}/fault-at-message.bin`);
+    const scenario = spawnSync(CLI, ["open", await visitor.call("link")], { encoding: "utf8" }).stdout;
+    check(/crash n2.*\n +at append n2->n1\n/.test(scenario), `the message of the crash is not in ${scenario}`);
   });
 }
 
@@ -628,6 +639,10 @@ export const releases = [
   ...LATER_STEPS.map((commit) => ({
     claim: `the run of ${commit} opens in its middle, with its note and its fault's stage`,
     test: (place) => laterStepsOpen(place, commit),
+  })),
+  ...FAULTS_AT_MESSAGES.map((commit) => ({
+    claim: `the run of ${commit} opens with its fault's message`,
+    test: (place) => faultAtMessageOpens(place, commit),
   })),
   ...UNFINISHED_EDITS.map((commit) => ({
     claim: `the unfinished edit of ${commit} is applied`,

@@ -6,7 +6,7 @@ use sim_view::{Comparison, Node, RunRow};
 pub(crate) const STEPS: Text = text!("of a run" => "Steps");
 pub(crate) const HINT: Text = text!("Each thing that you do becomes a step.");
 pub(crate) const PREVIOUS: Text = text!("stage" => "Previous");
-pub(crate) const MOVE_HELP: Text = text!("go to the previous or next stage");
+pub(crate) const MOVE_HELP: Text = text!("go to the previous or next stage or message");
 pub(crate) const DRAFT: Text = text!("You typed this earlier. Done applies it.");
 pub(crate) const ABOUT_SETTINGS: Text = text!("What the settings mean");
 pub(crate) const SETTINGS_PAGE: &str = "docs/reference/scenario-language.html";
