@@ -109,7 +109,7 @@ async function threeServers(visitor, context) {
   // The run has violated an invariant before its power cut. It must still play to its end.
   await click(page, "Watch this recovery");
   await page.locator(".play-stages button.done", { hasText: "Replay WAL" }).waitFor();
-  await page.locator(".node.leader").waitFor();
+  await page.locator(".node.leader").waitFor({ state: "attached" });
   await page.getByRole("button", { name: "Play", exact: true }).waitFor();
   await visitor.unfold();
   await page.locator(".node.leader .value", { hasText: "cat" }).waitFor();

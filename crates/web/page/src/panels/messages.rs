@@ -203,7 +203,9 @@ pub(crate) fn Messages(props: &Props) -> Html {
                             <path class="now" d={format!("M{now} 0V{}", chart.height())} />
                         }
                         { hops(&picked, true) }
-                        <g>{ for labels.iter().map(|label| draw_label(label, now)) }</g>
+                        <g>
+                            { for labels.iter().map(|label| draw_label(label, now)) }
+                        </g>
                     </svg>
                 </div>
             </div>
@@ -358,7 +360,11 @@ fn draw_label(label: &ArrowLabel<'_>, now: i32) -> Html {
         (label.begins > now).then_some("ahead")
     );
     html! {
-        <text {class} x={format!("{:.0}", label.area.middle.x)} y={format!("{:.0}", label.area.middle.y)}>
+        <text
+            {class}
+            x={format!("{:.0}", label.area.middle.x)}
+            y={format!("{:.0}", label.area.middle.y)}
+        >
             { &label.text }
         </text>
     }

@@ -144,7 +144,9 @@ fn message_line(card: &MessageCard) -> Html {
             if !card.fields.is_empty() {
                 <span>{ card.fields.html() }</span>
             }
-            <code>{ &card.kind }</code>
+            <code>
+                { &card.kind }
+            </code>
         </p>
     }
 }
