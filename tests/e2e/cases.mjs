@@ -64,9 +64,9 @@ import { randomUsers } from "./random-user.mjs";
 const GROUPS = {
   browsers, tutorial, stories, randomUsers, arrival, usersWork, editor, course, tryIt, exercises, play, disk, crashTest,
   phoneLessons, textSizes, calm, reopening, typing,
-  labels, looks, languages, layouts, manual, sources, live, requests, moments, pictures, panels, storage, workbench, sharing,
-  steps, whatIf, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs,
-  cluster, overTime, articles, twoLists, large, figures, offline, building, session,
+  labels, looks, languages, layouts, manual, sources, live, requests, moments, pictures, panels, storage, workbench,
+  sharing, steps, whatIf, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping,
+  tabs, cluster, overTime, articles, twoLists, large, figures, offline, building, session,
 };
 
 const all = Object.entries(GROUPS).flatMap(([group, cases]) => cases.map((one) => ({ ...one, group })));

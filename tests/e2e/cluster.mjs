@@ -149,8 +149,10 @@ async function repairByMessages(visitor) {
   await showScreen(visitor, "conflict");
   await visitor.says("n1 has no entry 15 of term 3, so it rejects the append.");
   same(await page.locator(".transit.arrived").getAttribute("data-to"), "n1", "the message in the picture");
-  for (const sentence of ["n5 has no entry 15", "n1 has rejected the append", "n5 has rejected", "n1 overwrites its log"]) {
-    await visitor.press("Next");
+  // A click on a row puts the focus into the panel.
+  await page.locator("[data-server=n1] .logs-who").click();
+  for (const sentence of ["n5 has no entry 15", "n1 has rejected", "n5 has rejected", "n1 overwrites its log"]) {
+    await page.keyboard.press("ArrowRight");
     await visitor.says(sentence);
   }
   await visitor.tab("messages");

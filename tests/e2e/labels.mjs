@@ -63,7 +63,10 @@ function collisions() {
 /** Lists the characters on the screen that a font of the system draws, except Chinese ones. Runs in the page. */
 function systemCharacters() {
   const pen = document.createElement("canvas").getContext("2d");
-  const width = (character, other) => Object.assign(pen, { font: `100px Inter, ${other}` }).measureText(character).width;
+  const width = (character, other) => {
+    pen.font = `100px Inter, ${other}`;
+    return pen.measureText(character).width;
+  };
   const found = new Set();
   const walker = document.createTreeWalker(document.querySelector(".screen"), NodeFilter.SHOW_TEXT);
   while (walker.nextNode()) {
@@ -94,7 +97,7 @@ async function look({ page }, state) {
 async function next({ page }) {
   const button = page.locator(".moves .onward");
   if ((await button.getAttribute("aria-disabled")) === "true") return false;
-  const shown = async () => `${await page.locator(".play-stages").textContent()} ${await page.locator(".clock").innerText()}`;
+  const shown = async () => `${await page.locator(".play-stages, .clock").allTextContents()}`;
   const before = await shown();
   await button.click();
   await until("the next moment", async () => (await shown()) !== before);

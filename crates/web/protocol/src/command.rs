@@ -120,6 +120,7 @@ pub enum Move {
 
 /// What frames should contain.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub struct Selection {
     /// The server, and the parts of its view.
     pub query: Query,

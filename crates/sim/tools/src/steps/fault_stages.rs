@@ -1,6 +1,8 @@
 //! The stage of the previous step at which each fault was made, and its `at` line in a scenario.
 //!
-//! The arrival of a message counts as a stage. A stage is noted when the user makes the fault. An edit moves it into the step's template, which keeps it while the
+//! The arrival of a message counts as a stage.
+//!
+//! A stage is noted when the user makes the fault. An edit moves it into the step's template, which keeps it while the
 //! stage is gone. Releases up to 0.10 noted only that the user had made the fault, so its first edit looks up the name.
 
 use ordered::{Map, Set};

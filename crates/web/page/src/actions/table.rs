@@ -108,11 +108,12 @@ const NOTHING: Row = Row {
     run: |_| {},
 };
 
-/// Elements that use the arrow keys for scrolling or navigation.
-const SCROLLS: &str = "[role=tablist], [role=region], [role=log], [role=tabpanel], ol, input";
+/// Elements that use the arrow keys for scrolling or navigation. The workbench's panel leaves them to the run.
+const SCROLLS: &str =
+    "[role=tablist], [role=region], [role=log], [role=tabpanel]:not(.server *), ol, input";
 /// Those of them that use the left and right arrows.
 const MOVES_SIDEWAYS: &str =
-    "[role=tablist], [role=region], [role=log], [role=tabpanel], .menu, input";
+    "[role=tablist], [role=region], [role=log], [role=tabpanel]:not(.server *), .menu, input";
 
 /// All actions, in the order in which the help lists their keys.
 pub(crate) static TABLE: [Row; 28] = [

@@ -35,6 +35,7 @@ use super::tile::{color_of, command, halves, pill, short_value, tint};
 const REQUESTS_MAX: usize = 12;
 
 #[derive(Properties, Clone, PartialEq)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(crate) struct Props {
     view: Rc<DiagramView>,
     nodes: Rc<Vec<NodeView>>,

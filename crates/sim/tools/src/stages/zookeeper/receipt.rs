@@ -1,8 +1,9 @@
-//! Says what an ensemble member has done with a packet of Zab, or with the end of a connection. `votes` has the election.
+//! Says what an ensemble member has done with a packet of Zab, or with the end of a connection.
+//! `votes` has the election.
 
 use ::zookeeper::Zxid;
 use ::zookeeper::server::quorum::{
-    Body, Decision, Packet, PeerView, QuorumEvent, ServerId, ZabState,
+    Body, Decision, Packet, PeerView, QuorumEvent as Event, ServerId, ZabState,
 };
 use phrase::{Phrase, say};
 use sim::base::Role;
@@ -17,7 +18,7 @@ pub(super) fn describe(receipt: &Receipt<'_>) -> Option<StageView> {
     let after = view(receipt.after).peer()?;
     let body = &receipt.message.zookeeper().segment.body;
     let what = receipt.noun();
-    let has_left = quorum_events(world, node).any(|it| matches!(it, QuorumEvent::Left { .. }));
+    let has_left = quorum_events(world, node).any(|it| matches!(it, Event::Left { .. }));
     let is_dropped = receipt
         .answers()
         .any(|it| matches!(it.zookeeper().segment.body, Body::Reset | Body::Close));
@@ -182,7 +183,7 @@ fn on_leader(
             )
         }
         Packet::AckEpoch { .. } => {
-            let is_own = |it: &&QuorumEvent| matches!(it, QuorumEvent::Synchronizing { learner, .. } if *learner == sender);
+            let is_own = |it: &&Event| matches!(it, Event::Synchronizing { learner: to, .. } if *to == sender);
             match quorum_events(world, node).find(is_own) {
                 Some(event) => events::of_quorum(event, world, node)?.1.sentence,
                 None => say!(
@@ -234,7 +235,7 @@ fn on_leader(
 
 fn acknowledged(receipt: &Receipt<'_>, zxid: Zxid, after: PeerView<'_>) -> StageView {
     let Receipt { world, from, node, .. } = *receipt;
-    let is_own = |it: &QuorumEvent| matches!(it, QuorumEvent::Decided(Decision::Commit { zxid: own, .. }) if *own == zxid);
+    let is_own = |it: &Event| matches!(it, Event::Decided(Decision::Commit { zxid: own, .. }) if *own == zxid);
     let open = after.outstanding().into_iter().find(|(own, _)| *own == zxid);
     let sentence = match &open {
         None if quorum_events(world, node).any(is_own) => {

@@ -18,10 +18,10 @@ pub(super) fn describe(
     after: PeerView<'_>,
 ) -> Option<StageView> {
     let Receipt { world, from, node, .. } = *receipt;
-    let decided = quorum_events(world, node).filter(|it| {
+    let mut decided = quorum_events(world, node).filter(|it| {
         matches!(it, QuorumEvent::Decided(Decision::BetterVote { .. } | Decision::LeaderFound(_)))
     });
-    let told = decided.filter_map(|event| events::of_quorum(event, world, node)).next();
+    let told = decided.find_map(|event| events::of_quorum(event, world, node));
     if let Some((_, stage)) = told {
         return Some(receipt.tell(stage.sentence, &[]).claiming(stage.claims));
     }

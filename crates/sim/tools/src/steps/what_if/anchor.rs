@@ -21,8 +21,8 @@ pub(super) struct Moment {
 }
 
 impl Moment {
-    /// Lists the moments from a step's last line on. The lines of two steps never alternate. If `near` is a message, the
-    /// messages around it are moments too.
+    /// Lists the moments from a step's last line on. The lines of two steps never alternate. If `near` is a message,
+    /// the messages around it are moments too.
     pub(super) fn all(
         preview: &Preview,
         is_in_database: bool,

@@ -65,7 +65,9 @@ fn assert_true(seeds: std::ops::Range<u64>) {
     for seed in seeds {
         match play(seed, &|_| {}) {
             Ok(sentences) => {
-                sentences.iter().for_each(|it| *counts.entry(pattern(it)).or_default() += 1)
+                for sentence in sentences {
+                    *counts.entry(pattern(&sentence)).or_default() += 1;
+                }
             }
             Err(why) => failures.push(format!("seed {seed}: {why}")),
         }

@@ -47,7 +47,8 @@ fn is_named(message: &Message, name: StageName) -> bool {
     if name == StageName::Snapshot {
         return message.kind() == MessageKind::Snapshot;
     }
-    let is_rejection = matches!(message, Message::Etcd(etcd::Message::Raft(it)) if it.msg_type == MessageType::AppResp && it.reject);
+    let is_rejection = matches!(message, Message::Etcd(etcd::Message::Raft(it))
+        if it.msg_type == MessageType::AppResp && it.reject);
     let is_acceptance =
         message.kind() == MessageKind::AppendResponse && message.shows(Milestone::Replicated);
     if name == StageName::Rejection { is_rejection } else { is_acceptance }
@@ -60,7 +61,8 @@ fn sends(world: &World, node: Node, to: Node, is_it: &dyn Fn(&Message) -> bool) 
     world.keep_records();
     let until_ns = world.now_ns() + 10 * SECOND_NS;
     let is_sent = |what: &TraceEvent| {
-        matches!(what, TraceEvent::Sent { from, to: own, message, .. } | TraceEvent::Lost { from, to: own, unsent: Some(message), .. }
+        matches!(what, TraceEvent::Sent { from, to: own, message, .. }
+            | TraceEvent::Lost { from, to: own, unsent: Some(message), .. }
             if (*from, *own) == (node, to) && is_it(message))
     };
     while world.now_ns() < until_ns {

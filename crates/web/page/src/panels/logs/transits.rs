@@ -99,7 +99,7 @@ pub(super) fn draw(cluster: &Cluster, picture: &Picture, traffic: &Traffic, shar
     ordered::sort_by_key(&mut wanted, |transit| transit.content.is_none());
     let mut all: Vec<Placed<'_>> = Vec::new();
     for transit in wanted {
-        let places = places(cluster, picture, transit, fate(transit).is_some(), width);
+        let choices = places(cluster, picture, transit, fate(transit).is_some(), width);
         let is_free = |placed: &&Placed<'_>| {
             let extent = placed.extent();
             let gap = placed.gap(traffic.now_ns);
@@ -111,7 +111,7 @@ pub(super) fn draw(cluster: &Cluster, picture: &Picture, traffic: &Traffic, shar
                 && !all.iter().any(|it| placed.covers(it, traffic))
         };
         let placed =
-            places.iter().find(is_free).or(places.first().filter(|_| fate(transit).is_some()));
+            choices.iter().find(is_free).or(choices.first().filter(|_| fate(transit).is_some()));
         // Equal followers share a row, and so do their messages.
         let is_new = |placed: &&Placed<'_>| {
             all.iter().all(|it| it.way != placed.way || it.label != placed.label)

@@ -72,13 +72,16 @@ pub(crate) fn ServerActions(props: &Props) -> Html {
     let are_all_down = are_several_down && !is_up && !are_others_up;
     let (class, label) = if is_up { ("cut more", dropping("")) } else { ("", "•••".into()) };
     let partition = if has_marked { words::CUT_OFF } else { words::ISOLATE };
+    // The style sheet adds the server's name, which the button's accessible name has from its group.
+    let partition_class = if has_marked { "" } else { "of-server" };
+    let style = format!("--server:'{node}'");
     let [crash, restart_all] =
         [actions.running(Action::Crash), actions.starting(Task::RestartAll)].map(single);
     // The remedies keep the end of the row, so that a late click does not cut the power of another server.
     html! {
-        <div class="acts" role="group" aria-label={node.to_string()} ref={group} tabindex="-1" ~style={format!("--server:'{node}'")}>
+        <div class="acts" role="group" aria-label={node.to_string()} ref={group} tabindex="-1" ~style={style}>
             if has_peers {
-                { action_button(&actions, possible, Action::Partition, if has_marked { "" } else { "of-server" }, partition) }
+                { action_button(&actions, possible, Action::Partition, partition_class, partition) }
             }
             // The key lets the focus go from the menu to *Restart all servers*.
             <span
