@@ -156,7 +156,7 @@ mod tests {
         let folder = std::env::temp_dir().join(format!("names-{}", std::process::id()));
         let [one, other] = ["one", "other"].map(|code| site(&folder, "worker_bg.wasm", code));
         let changed: Vec<&String> = one.iter().filter(|name| !other.contains(name)).collect();
-        assert_eq!(one.len(), 14);
+        assert_eq!(one.len(), 15);
         assert!(matches!(changed[..], [name] if name.starts_with("worker_loader-")), "{changed:?}");
     }
 
