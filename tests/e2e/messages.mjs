@@ -54,7 +54,7 @@ async function diagram(visitor) {
   same(await page.locator(".logs-badges .vote").allTextContents(), ["votes for n3", "2 of 3 votes"], "the votes");
   await visitor.show("Messages");
   // The last of these arrows is the vote that n3 got.
-  const onVote = await page.locator(".roll .hop.m-vote").evaluate((path) => {
+  const onVote = await page.locator(".roll .reply.m-vote").evaluate((path) => {
     const [, ...ends] = [...path.getAttribute("d").matchAll(/M(\d+) (\d+)L(\d+) (\d+)/g)].at(-1).map(Number);
     const { left, top } = path.ownerSVGElement.getBoundingClientRect();
     return [left + (ends[0] + ends[2]) / 2, top + (ends[1] + ends[3]) / 2];
